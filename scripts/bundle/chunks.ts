@@ -58,7 +58,7 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   // What both a host and the overview of a single group need.
   load: /packages\/runtime\/src\/observe\//,
   // Loaded when `startHost` is called.
-  host: /packages\/(host\/src\/|node\/src\/host\/(?!start-host|group-backups))/,
+  host: /packages\/(host\/src\/|node\/src\/host\/(?!group-backups))/,
   // The main entry point needs these, and must not load HTTP for them.
   connect:
     /client\/src\/\w+\/(loopback|relay|user|tls|renewal|connect|dir)\.|server\/src\/http\/.*tokens\./,

@@ -241,9 +241,7 @@ export const moduleLayers: ModuleLayers = {
       "holds a worker thread with a `Link` to it, the threads for its " +
       "files, and the last steps of a process that exits or gets a signal.",
     "backup/": "offers a directory and S3 as targets for backups (`packages/forming/FORMAT.md`).",
-    "forming/":
-      "holds an instance of a group that forms itself, with discovery " +
-      "and its port, and `startReplica` for both kinds of members.",
+    "forming/": "holds an instance of a group that forms itself, with discovery and its port.",
     "platform/":
       "joins the store, jobs and typed state with these adapters, in `storePlatform` " +
       "and `replicated`, and computes the times of cron expressions.",
@@ -251,7 +249,7 @@ export const moduleLayers: ModuleLayers = {
       "holds `Logins`, which checks the passwords and tokens of " +
       "the store's users for every server in front of the store.",
     "host/":
-      "holds `startHost`, a host of many groups with these adapters, the directories of its logs, and the files of its backups.",
+      "starts a host of many groups with these adapters, and holds the directories of its logs and the files of its backups.",
   },
   client: {
     "api/":
@@ -317,9 +315,9 @@ export const moduleLayers: ModuleLayers = {
       "serves scripts inside an instance. It holds a member's socket, decides who " +
       "counts as a script, and has the script's client (`docs/guides/deploy.md`).",
     "replica/":
-      "holds the published `startReplica`, which adds the socket for the " +
+      "holds `startReplica`, which adds the socket for the " +
       "command `quorate`, and access for the dashboard.",
-    "host/": "holds the published `startHost`, which adds the socket for the command `quorate`.",
+    "host/": "holds `startHost`, which adds the socket for the command `quorate`.",
     "thread/":
       "runs the member on a thread of its own. It holds that thread's program, and the " +
       "options, observers and viewers that cross to it (`docs/internals/store.md`).",

@@ -1,6 +1,7 @@
 import os from "node:os";
-import { freePorts, newSecret, startHost } from "@quorate/node";
+import { freePorts, newSecret } from "@quorate/node";
 import { beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { startHost } from "../src/host/start.ts";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { temporaryDirectory } from "../../node/test/processes.ts";
 import { defaultStore } from "../src/default-store.ts";

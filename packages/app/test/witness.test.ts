@@ -1,6 +1,6 @@
 import { join } from "node:path";
-import { startReplica } from "@quorate/node";
 import { expect, test } from "vitest";
+import { startReplica } from "../src/replica/start.ts";
 import { temporaryDirectory } from "../../node/test/processes.ts";
 import { freeAddresses } from "../../node/test/tcp-nodes.ts";
 import { untilTestEnds } from "../../node/test/witnessed.ts";

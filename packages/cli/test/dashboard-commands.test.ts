@@ -1,6 +1,6 @@
 // @module-tag long
 import { chmod, readdir, readFile } from "node:fs/promises";
-import { freeRange, startReplica } from "@quorate/node";
+import { freeRange, startMember } from "@quorate/node";
 import { FlightReplay } from "@quorate/runtime";
 import { StoreMachine } from "@quorate/store";
 import { expect, test } from "vitest";
@@ -77,7 +77,7 @@ test("dashboard --out writes the files, but not among others", async () => {
 
 longTest("replay --open leads to the record, at a step that it has", async () => {
   const files = await SecretFiles.create();
-  const replica = await startReplica({
+  const replica = await startMember({
     id: 1,
     cluster: { 1: `127.0.0.1:${await freeRange(1)}` },
     dataDir: files.path("1"),

@@ -1,7 +1,7 @@
 // No function opens an unprotected port to other machines, unless it is told to.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { newSecret, startHost, startReplica } from "@quorate/node";
+import { newSecret, startBareHost, startMember } from "@quorate/node";
 import { createHttpServer, type HttpServerOptions } from "@quorate/server";
 import { createEtcdServer, type EtcdServerOptions } from "@quorate/etcd";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -33,11 +33,11 @@ async function certificates() {
 const stateMachine = { apply: () => [], query() {} };
 
 describe.for([
-  ["startReplica", startReplica, { stateMachine, ...smallBuffers }],
-  ["a witness", startReplica, { witness: true, join: true, ...smallBuffers }],
+  ["startReplica", startMember, { stateMachine, ...smallBuffers }],
+  ["a witness", startMember, { witness: true, join: true, ...smallBuffers }],
   ["openStore", openStore, smallBuffers],
   ["openStore with a thread", openStore, { thread: true, ...smallBuffers }],
-  ["startHost", startHost, {}],
+  ["startHost", startBareHost, {}],
 ] as const)("%s", ([, open, own]) => {
   const start = async (options: object): Promise<{ close(): Promise<void> }> => {
     const place = { id: 1, cluster: { 1: `${host}:7001` }, dataDir: await temporaryDirectory() };

@@ -1,6 +1,6 @@
 import { connectStore } from "@quorate/client";
 import { messageOf } from "@quorate/core";
-import { replicated, startHost, startReplica } from "@quorate/node";
+import { replicated, startBareHost, startMember } from "@quorate/node";
 import { expect, onTestFinished, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { openStore } from "../../app/src/open-store.ts";
@@ -70,9 +70,9 @@ test("the functions that open and start quote little of huge options", async () 
     () => connectStore({ endpoints: [huge] }),
     () => connectStore(wrong({ endpoints: ["http://127.0.0.1:1"], [huge]: 1 })),
     () => openStore(wrong({ inMemory: huge })),
-    () => startReplica({ id: 1, cluster: { 1: huge }, dataDir: huge, stateMachine }),
-    () => startReplica({ id: wrong(huge), cluster: { [huge]: "" }, dataDir: huge, stateMachine }),
-    () => startHost(wrong({ id: huge, cluster: { 1: huge }, dataDir: huge })),
+    () => startMember({ id: 1, cluster: { 1: huge }, dataDir: huge, stateMachine }),
+    () => startMember({ id: wrong(huge), cluster: { [huge]: "" }, dataDir: huge, stateMachine }),
+    () => startBareHost(wrong({ id: huge, cluster: { 1: huge }, dataDir: huge })),
     () => replicated(wrong({ initial: {}, commands: { [huge]: 1 } })),
   ];
   await expectShort(calls, quotingLengthMax);

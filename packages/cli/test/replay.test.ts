@@ -1,7 +1,7 @@
 import { mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freeRange, startReplica } from "@quorate/node";
+import { freeRange, startMember } from "@quorate/node";
 import { FlightReplay } from "@quorate/runtime";
 import { createHttpServer } from "@quorate/server";
 import { StoreMachine } from "@quorate/store";
@@ -19,7 +19,7 @@ let stepCount: number;
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "quorate-replay-"));
   path = join(directory, "flight.qfr");
-  const replica = await startReplica({
+  const replica = await startMember({
     id: 1,
     cluster: { 1: `127.0.0.1:${await freeRange(1)}` },
     dataDir: join(directory, "1"),

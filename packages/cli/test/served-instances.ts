@@ -2,10 +2,11 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { assembleMember } from "@quorate/coordinate";
-import { type DiscoverOptions, startReplica, storePlatform } from "@quorate/node";
+import { type DiscoverOptions, storePlatform } from "@quorate/node";
 import { createHttpServer, type KvReplica } from "@quorate/server";
 import { GroupOverview } from "@quorate/server/internal";
 import { onTestFinished } from "vitest";
+import { startJoined } from "../../node/test/joined.ts";
 
 /** An instance in this process, which serves the page. */
 export interface ServedInstance {
@@ -28,7 +29,7 @@ export async function formingGroup(
   return async (zone, host) => {
     const { member: store, program } = assembleMember({ platform: storePlatform({ warn() {} }) });
     const overview = new GroupOverview();
-    const replica = await startReplica({
+    const replica = await startJoined({
       ...{ discover: "local", dataDir, zone, host, leavesAtSignal: false, onError: () => {} },
       ...options,
       ...program,

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { newSecret, startReplica } from "@quorate/node";
+import { newSecret, startMember } from "@quorate/node";
 import { expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { temporaryDirectory } from "../../node/test/processes.ts";
@@ -55,7 +55,7 @@ longTest(
     const secret = newSecret();
     const file = await (await SecretFiles.create()).write("secret", secret);
     const member = await untilTestEnds(
-      startReplica({
+      startMember({
         id: 1,
         cluster: { 1: one },
         clusterId: "shop",

@@ -2,7 +2,7 @@ import { at } from "@quorate/core";
 import { expect, onTestFinished, test } from "vitest";
 import { byCookie, listening } from "../../app/test/mounts.ts";
 import { words } from "../../host/test/cluster.ts";
-import { freePorts, startHost } from "../../node/src/index.ts";
+import { freePorts, startBareHost } from "../../node/src/index.ts";
 import { SecretFiles } from "../../node/test/secret-files.ts";
 import { createDashboard } from "../../server/src/index.ts";
 import { expectAccessible, openPage } from "./browser.ts";
@@ -17,7 +17,7 @@ test("a host's page shows all hosts, and leads to a group that has no copy there
   const hosts = await Promise.all(
     [...cluster.keys()].map(async (id) => {
       const dataDir = files.path(`${id}`);
-      const host = await startHost({ id, cluster, dataDir, tickMs: 300, onError() {} });
+      const host = await startBareHost({ id, cluster, dataDir, tickMs: 300, onError() {} });
       onTestFinished(() => host.close());
       const options = { ...words, timeoutMs: 60_000 };
       await host.shards("carts", { ...options, count: 12 });

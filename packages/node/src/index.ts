@@ -30,7 +30,6 @@ export { leaveAtExit } from "./thread/exit.ts";
 export { leaveThreadPool } from "./thread/file-threads.ts";
 export { linkToParent } from "./thread/inside.ts";
 export { LinkedThread } from "./thread/linked-thread.ts";
-export { startReplica } from "./forming/start-replica.ts";
 export { givenIn, type OptionNames, warnOfUnusedOptions } from "./forming/unused-options.ts";
 export {
   fixedMemberVariables,
@@ -52,7 +51,7 @@ export {
 } from "./host/restore-files.ts";
 export { isFolderPath, saveGroupFiles } from "./host/save-files.ts";
 export type { HostBackups } from "@quorate/host";
-export { startHost } from "./host/start-host.ts";
+export { startBareHost } from "./host/open.ts";
 export { Logins } from "./logins/logins.ts";
 export { parseLoginToken } from "./logins/tokens.ts";
 export { checkWelcome, readRefusal, type RefusedConnection } from "./network/handshake.ts";

@@ -11,10 +11,11 @@ import { expect, onTestFinished, test } from "vitest";
 import { sampled } from "../../../scripts/suite/effort.ts";
 import { Database } from "../../runtime/test/database.ts";
 import { Ledger } from "../../runtime/test/ledger.ts";
-import { startReplica } from "../src/forming/start-replica.ts";
-import { startHost } from "../src/host/start-host.ts";
+import { startMember } from "../src/replica/start.ts";
+import { startBareHost } from "../src/host/open.ts";
 import { backUpReplica } from "../src/recovery/back-up-replica.ts";
 import { restoreSnapshot } from "../src/recovery/restore-snapshot.ts";
+import { startJoined } from "./joined.ts";
 import { temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
 
@@ -35,19 +36,19 @@ function closedLater<Open extends { close(): Promise<void> }>(open: Open): Open 
   return open;
 }
 
-async function startMember(make: () => Machine) {
+async function startFixed(make: () => Machine) {
   return closedLater(
-    await startReplica({ ...(await newPlace()), leadsAlone: true, stateMachine: make() }),
+    await startMember({ ...(await newPlace()), leadsAlone: true, stateMachine: make() }),
   );
 }
 
 async function startInstance(make: () => Machine) {
   const dataDir = await temporaryDirectory();
-  return closedLater(await startReplica({ discover: "local", dataDir, stateMachine: make() }));
+  return closedLater(await startJoined({ discover: "local", dataDir, stateMachine: make() }));
 }
 
 async function startCopy(stateMachine: () => Machine) {
-  return closedLater(await startHost(await newPlace())).replica("a", {
+  return closedLater(await startBareHost(await newPlace())).replica("a", {
     stateMachine,
     create: true,
   });
@@ -56,11 +57,11 @@ async function startCopy(stateMachine: () => Machine) {
 async function startRestored(snapshot: string, stateMachine: Machine) {
   const place = await newPlace();
   const { clusterId } = await restoreSnapshot({ snapshot, ...place });
-  return closedLater(await startReplica({ clusterId, leadsAlone: true, stateMachine, ...place }));
+  return closedLater(await startMember({ clusterId, leadsAlone: true, stateMachine, ...place }));
 }
 
 const kinds = [
-  ["a database", startMember, durable],
+  ["a database", startFixed, durable],
   ["a database on a host", startCopy, durable],
   ["an instance's state in memory", startInstance, () => exactlyOnce(new Ledger())],
 ] as const;
@@ -88,7 +89,7 @@ test.each(sampled(kinds, 1))(
 test("a restored directory refuses a database that is newer than the backup", async () => {
   const path = join(await temporaryDirectory(), "state.snap");
   const database = new Database();
-  const replica = await startMember(() => exactlyOnce(database));
+  const replica = await startFixed(() => exactlyOnce(database));
   await backUpReplica(replica, path, patient);
   await replica.propose("a", patient);
   await replica.close();
@@ -100,7 +101,7 @@ test("a restored directory refuses a database that is newer than the backup", as
 test("a backup that fails leaves the previous file, and nothing else", async () => {
   const path = join(await temporaryDirectory(), "state.snap");
   await writeFile(path, "previous");
-  const replica = await startMember(() => ({ apply: () => [], query: () => [] }));
+  const replica = await startFixed(() => ({ apply: () => [], query: () => [] }));
   await expect(backUpReplica(replica, path, patient)).rejects.toThrow("does not support snapshots");
   await expect(backUpReplica(replica, path, { signal: AbortSignal.abort() })).rejects.toThrow(
     "aborted",

@@ -2,7 +2,8 @@ import { join } from "node:path";
 import { at } from "@quorate/core";
 import { expect, onTestFinished, test } from "vitest";
 import { newText } from "../../forming/test/world.ts";
-import { startReplica } from "../src/forming/start-replica.ts";
+import { startMember } from "../src/replica/start.ts";
+import { startJoined } from "./joined.ts";
 import { temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
 
@@ -17,7 +18,7 @@ test("fixed members with host names become instances beside a fixed leader, and 
     onError() {},
   });
   const running = await Promise.all(
-    [1, 2, 3].map((id) => startReplica({ id, cluster, ...common(id) })),
+    [1, 2, 3].map((id) => startMember({ id, cluster, ...common(id) })),
   );
   onTestFinished(async () => void (await Promise.all(running.map((replica) => replica.close()))));
   await at(running, 0).propose("a", { timeoutMs: 600_000 });
@@ -26,7 +27,7 @@ test("fixed members with host names become instances beside a fixed leader, and 
   for (const id of [1, 2, 3].filter((each) => each !== leader)) {
     await at(running, id - 1).close();
     const forming = { discover: names, insecure: true, leavesAtSignal: false, dataDirLasts: true };
-    running[id - 1] = await startReplica({ ...forming, ...common(id) });
+    running[id - 1] = await startJoined({ ...forming, ...common(id) });
   }
   expect(running.map(({ id }) => id)).toEqual([1, 2, 3]);
 });

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import type { Host } from "@quorate/host";
 import { expect, onTestFinished, test } from "vitest";
 import { words } from "../../host/test/cluster.ts";
-import { startHost } from "../src/host/start-host.ts";
+import { startBareHost } from "../src/host/open.ts";
 import { temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
 import { until } from "./until.ts";
@@ -19,7 +19,7 @@ async function threeHosts() {
   const start = async (id: number): Promise<Host> => {
     const onError = ({ message }: Error) => void warnings.push(`${id} ${message}`);
     const dataDir = join(root, String(id));
-    const host = await startHost({ id, cluster, dataDir, groups: () => words, onError });
+    const host = await startBareHost({ id, cluster, dataDir, groups: () => words, onError });
     onTestFinished(() => host.close());
     return host;
   };

@@ -2,7 +2,7 @@ import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Entry } from "@quorate/core";
 import { expect, onTestFinished, test } from "vitest";
-import { startReplica } from "../src/forming/start-replica.ts";
+import { startMember } from "../src/replica/start.ts";
 import { temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
 
@@ -24,7 +24,7 @@ async function damage(dataDir: string): Promise<void> {
 async function damagedGroupOfOne() {
   const [own = "", other = ""] = await freeAddresses(2);
   const options = { id: 1, cluster: { 1: own }, dataDir: await temporaryDirectory(), stateMachine };
-  const replica = await startReplica(options);
+  const replica = await startMember(options);
   await replica.propose("precious", { timeoutMs: 60_000 });
   await replica.close();
   await damage(options.dataDir);
@@ -33,7 +33,7 @@ async function damagedGroupOfOne() {
 
 test("the only member of a group refuses a damaged log without waiting for others", async () => {
   const { options } = await damagedGroupOfOne();
-  await expect(startReplica({ ...options, repairTimeoutMs: 100 })).rejects.toThrow(
+  await expect(startMember({ ...options, repairTimeoutMs: 100 })).rejects.toThrow(
     /^corrupt: .*\.wal, byte .* node 1 is the only member of its group, .* restore a backup/,
   );
 });
@@ -45,7 +45,7 @@ test("a member starts without a segment only if its snapshot covers that segment
     const dataDir = await temporaryDirectory();
     const log = { dataDir, segmentBytes: 2048, stateMachine: { ...stateMachine, snapshots } };
     const options = { id: 1, cluster: { 1: own }, ...log };
-    const replica = await startReplica(options);
+    const replica = await startMember(options);
     for (let count = 0; count < 4; count++) {
       await replica.propose("x".repeat(700), { timeoutMs: 60_000 });
     }
@@ -54,7 +54,7 @@ test("a member starts without a segment only if its snapshot covers that segment
     const [first, second] = ["0000000000000001.wal", "0000000000000002.wal"];
     expect(await readdir(dataDir)).toContain(first);
     await rm(join(dataDir, second));
-    const starting = startReplica(options);
+    const starting = startMember(options);
     if (isCovered) await (await starting).close();
     else await expect(starting).rejects.toThrow(`${second}, byte 0: the segment is missing`);
     expect((await readdir(dataDir)).includes(first)).toBe(!isCovered);
@@ -65,9 +65,9 @@ test("a member that waits for others to repair its log says so", async () => {
   const { options, cluster } = await damagedGroupOfOne();
   const told: string[] = [];
   const onError = (error: Error): number => told.push(error.message);
-  await expect(
-    startReplica({ ...options, cluster, onError, repairTimeoutMs: 100 }),
-  ).rejects.toThrow("none of the other members could prove what was there");
+  await expect(startMember({ ...options, cluster, onError, repairTimeoutMs: 100 })).rejects.toThrow(
+    "none of the other members could prove what was there",
+  );
   expect(told).toEqual([expect.stringContaining("its start waits until another member supplies")]);
 });
 
@@ -76,9 +76,9 @@ test("a group that began with one member and grew repairs the log of that member
   const common = { stateMachine, onError: () => {} };
   const deadline = { timeoutMs: 60_000 };
   const options = { id: 1, cluster: { 1: own }, dataDir: await temporaryDirectory(), ...common };
-  const founder = await startReplica(options);
+  const founder = await startMember(options);
   await founder.propose("precious", deadline);
-  const joiner = await startReplica({
+  const joiner = await startMember({
     id: 2,
     cluster: { 1: own, 2: other },
     join: true,
@@ -91,7 +91,7 @@ test("a group that began with one member and grew repairs the log of that member
   await damage(options.dataDir);
   // Neither the options nor a snapshot name node 2: only the changes in the log do.
   const lenders: unknown[] = [];
-  const again = await startReplica({ ...options, onMended: ({ lent }) => lenders.push(lent?.by) });
+  const again = await startMember({ ...options, onMended: ({ lent }) => lenders.push(lent?.by) });
   await again.close();
   expect(lenders).toEqual([2]);
 });

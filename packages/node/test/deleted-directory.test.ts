@@ -10,11 +10,12 @@ import { needs } from "../../../scripts/suite/needs.ts";
 import { Ledger } from "../../runtime/test/ledger.ts";
 import { openNodeDisk, saveRescued } from "../src/disk/disk.ts";
 import { hostFolderName } from "../src/disk/host-directory.ts";
-import { startReplica } from "../src/forming/start-replica.ts";
-import { startHost } from "../src/host/start-host.ts";
+import { startMember } from "../src/replica/start.ts";
+import { startBareHost } from "../src/host/open.ts";
 import { restoreSnapshot } from "../src/recovery/restore-snapshot.ts";
 import { NodeClock } from "../src/system/clock.ts";
 import { NodeRandom } from "../src/system/random.ts";
+import { startJoined } from "./joined.ts";
 import { temporaryDirectory } from "./processes.ts";
 import { smallBuffers } from "./small-buffers.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
@@ -41,16 +42,16 @@ type Place = Awaited<ReturnType<typeof newPlace>>;
 
 function startFixed({ options }: Place, clusterId = "default"): Promise<Member> {
   const own = { clusterId, leadsAlone: true, stateMachine: new Ledger() };
-  return untilTestEnds(startReplica({ ...options, ...smallBuffers, ...own }));
+  return untilTestEnds(startMember({ ...options, ...smallBuffers, ...own }));
 }
 
 function startInstance({ options: { dataDir, onError } }: Place): Promise<Member> {
   const own = { discover: "local", stateMachine: new Ledger(), leavesAtSignal: false } as const;
-  return untilTestEnds(startReplica({ dataDir, onError, ...own }));
+  return untilTestEnds(startJoined({ dataDir, onError, ...own }));
 }
 
 async function startCopy({ options }: Place): Promise<Member> {
-  const host = await untilTestEnds(startHost(options));
+  const host = await untilTestEnds(startBareHost(options));
   return host.replica("a", { stateMachine: () => new Ledger(), ...patient, create: true });
 }
 
@@ -209,7 +210,7 @@ longTest(
   async () => {
     needs("POSIX files");
     const place = await newPlace();
-    const host = await untilTestEnds(startHost(place.options));
+    const host = await untilTestEnds(startBareHost(place.options));
     const open = (name: string) =>
       host.replica(name, { stateMachine: () => new Ledger(), ...patient, create: true });
     const [busy, idle] = [await open("busy"), await open("idle")];
@@ -221,14 +222,14 @@ longTest(
     const path = await warned(place, /"idle".*is saved in (\S+\.qsnap)/);
     expect(await restored(path)).toEqual(["idle"]);
     await host.close();
-    await untilTestEnds(startHost(place.options));
+    await untilTestEnds(startBareHost(place.options));
     await warned(place, /has no log.*was saved in .*rescued/);
   },
 );
 
 /** A host with the groups "busy" and "idle", each of which has its name as its only command. */
 async function startTwoGroups(place: Place, busyMachine = new Ledger()) {
-  const host = await untilTestEnds(startHost(place.options));
+  const host = await untilTestEnds(startBareHost(place.options));
   const open = async (name: string, machine: Ledger) => {
     const group = await host.replica(name, {
       stateMachine: () => machine,
@@ -314,7 +315,7 @@ test.for([
 longTest("a host that cannot save its groups stays, and is not ready", async () => {
   needs("POSIX files");
   const place = await newPlace();
-  const host = await untilTestEnds(startHost(place.options));
+  const host = await untilTestEnds(startBareHost(place.options));
   const group = await host.replica("a", {
     stateMachine: () => new Ledger(),
     ...patient,
@@ -414,7 +415,7 @@ test.for(
   ),
 )("%s that starts with only the remains of a log says so", async ([, start, warning]) => {
   const place = await newPlace();
-  const first = start === startCopy ? await startHost(place.options) : await start(place);
+  const first = start === startCopy ? await startBareHost(place.options) : await start(place);
   onTestFinished(() => first.close());
   if ("propose" in first) await first.propose("before", patient);
   await first.close();

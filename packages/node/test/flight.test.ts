@@ -7,7 +7,7 @@ import { decodeBatch, encodeBatch, encodeFrame } from "@quorate/wire";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { flightFileCountMax, writeFlightRecord } from "../src/disk/flight-files.ts";
-import { startReplica } from "../src/forming/start-replica.ts";
+import { startMember } from "../src/replica/start.ts";
 import { TcpNetwork } from "../src/network/tcp.ts";
 import { freePorts } from "../src/addresses/free-ports.ts";
 import { startProgram, temporaryDirectory } from "./processes.ts";
@@ -147,7 +147,7 @@ longTest("a signal makes a node write a record, and it goes on", async () => {
   node.signal("SIGTERM");
   expect((await node.exited).status).toBe(0);
   // A data directory with records in it is one that a node starts from.
-  const replica = await startReplica({
+  const replica = await startMember({
     id: 1,
     cluster: { 1: `127.0.0.1:${own}` },
     clusterId: "default",

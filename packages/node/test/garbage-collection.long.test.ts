@@ -4,7 +4,7 @@ import { runInNewContext } from "node:vm";
 import type { Entry } from "@quorate/core";
 import type { Replica, StateMachine } from "@quorate/runtime";
 import { expect, onTestFinished, test } from "vitest";
-import { startReplica } from "../src/forming/start-replica.ts";
+import { startMember } from "../src/replica/start.ts";
 import { steady } from "./elections.ts";
 import { temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
@@ -41,7 +41,7 @@ async function newStarter(): Promise<
   const [dataDir, [address = ""]] = [await temporaryDirectory(), await freeAddresses(1)];
   return async (stateMachine) => {
     const options = { id: 1, cluster: { 1: address }, dataDir, snapshotTailCount: 0 };
-    const replica = await startReplica({ ...steady, ...options, leadsAlone: true, stateMachine });
+    const replica = await startMember({ ...steady, ...options, leadsAlone: true, stateMachine });
     onTestFinished(() => replica.close());
     return replica;
   };

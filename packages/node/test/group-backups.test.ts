@@ -6,10 +6,10 @@ import { expect, onTestFinished, test } from "vitest";
 import { needs } from "../../../scripts/suite/needs.ts";
 import { Database } from "../../runtime/test/database.ts";
 import { Ledger } from "../../runtime/test/ledger.ts";
-import { startReplica } from "../src/forming/start-replica.ts";
+import { startMember } from "../src/replica/start.ts";
 import { backUpGroup, restoreGroup } from "../src/host/group-backups.ts";
 import { groupFileName, saveGroupFiles } from "../src/host/save-files.ts";
-import { startHost } from "../src/host/start-host.ts";
+import { startBareHost } from "../src/host/open.ts";
 import { backUpReplica } from "../src/recovery/back-up-replica.ts";
 import { restoreSnapshot } from "../src/recovery/restore-snapshot.ts";
 import { openSnapshotArchive } from "../src/recovery/snapshot-archive.ts";
@@ -35,7 +35,7 @@ function closedLater<Open extends { close(): Promise<void> }>(open: Open): Open 
 async function start() {
   const place = await newPlace();
   const host = closedLater(
-    await startHost({ ...place, tickMs: 10, groups: () => ({ stateMachine }) }),
+    await startBareHost({ ...place, tickMs: 10, groups: () => ({ stateMachine }) }),
   );
   const acme = await host.replica("acme", { stateMachine, create: true });
   await acme.propose("paid", patient);
@@ -84,7 +84,7 @@ test("a group is restored from its file, but never over a group or as another by
   const place = await newPlace();
   const { clusterId } = await restoreSnapshot({ snapshot: file, ...place });
   const options = { clusterId, leadsAlone: true, stateMachine: stateMachine(), ...place };
-  const alone = closedLater(await startReplica(options));
+  const alone = closedLater(await startMember(options));
   expect((await alone.read(null, patient)).answer).toEqual(["paid"]);
 });
 
@@ -176,7 +176,7 @@ test("a snapshot without state is refused, and so are wrong arguments", async ()
   const { host, folder } = await start();
   const place = await newPlace();
   const durable = closedLater(
-    await startReplica({ ...place, leadsAlone: true, stateMachine: exactlyOnce(new Database()) }),
+    await startMember({ ...place, leadsAlone: true, stateMachine: exactlyOnce(new Database()) }),
   );
   await durable.read(null, patient);
   await durable.snapshot(patient);

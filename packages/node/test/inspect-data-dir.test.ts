@@ -8,7 +8,7 @@ import { sized } from "../../../scripts/suite/effort.ts";
 import { findHolder, lockDirectory } from "../src/disk/directory-lock.ts";
 import { ReadOnlyDisk } from "../src/disk/read-only.ts";
 import { inspectDataDir, verifyDataDir } from "../src/recovery/inspect-data-dir.ts";
-import { startReplica } from "../src/forming/start-replica.ts";
+import { startMember } from "../src/replica/start.ts";
 import { steady } from "./elections.ts";
 import { startChild, temporaryDirectory } from "./processes.ts";
 import { command, content, filesOf, learnerAdded, leaveDirectory } from "./survivors.ts";
@@ -93,7 +93,7 @@ test("verifyDataDir reads the content of snapshots, too", async () => {
 
 test("a directory in use can be verified while it is written, and damage in it is found", async () => {
   const path = join(await temporaryDirectory(), "1");
-  const replica = await startReplica({
+  const replica = await startMember({
     id: 1,
     cluster: { 1: "127.0.0.1:7001" },
     listen: "127.0.0.1:0",

@@ -4,7 +4,7 @@ import { runInNewContext } from "node:vm";
 import type { Entry } from "@quorate/core";
 import type { Replica, StateMachine } from "@quorate/runtime";
 import { expect, onTestFinished, test } from "vitest";
-import { startReplica } from "../src/forming/start-replica.ts";
+import { startMember } from "../src/replica/start.ts";
 import { steady } from "./elections.ts";
 import { temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
@@ -52,7 +52,7 @@ test("memory does not grow with the log, neither while it is written nor at a st
   const [dataDir, [address = ""]] = [await temporaryDirectory(), await freeAddresses(1)];
   const start = async (stateMachine: Sum): Promise<Replica<undefined, number>> => {
     const options = { id: 1, cluster: { 1: address }, dataDir, leadsAlone: true, stateMachine };
-    const replica = await startReplica({ ...steady, ...options });
+    const replica = await startMember({ ...steady, ...options });
     onTestFinished(() => replica.close());
     return replica;
   };

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { processWide } from "@quorate/core";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
-import { newSecret, type RefusedConnection, startHost, startReplica } from "../src/index.ts";
+import { newSecret, type RefusedConnection, startBareHost, startMember } from "../src/index.ts";
 import { Authority } from "./certificates.ts";
 import { temporaryDirectory } from "./processes.ts";
 import { smallBuffers } from "./small-buffers.ts";
@@ -38,7 +38,7 @@ async function startGroup<Node extends { close(): Promise<void> }>(
 
 function startOne(options: object) {
   const own = "witness" in options ? {} : { stateMachine };
-  return startReplica({ ...smallBuffers, ...own, ...options } as never);
+  return startMember({ ...smallBuffers, ...own, ...options } as never);
 }
 
 /** Collects the warnings about settings. */
@@ -52,7 +52,7 @@ function watchWarnings(): () => string {
 describe.for([
   ["a member", startOne, {}],
   ["a witness", startOne, { witness: true }],
-  ["a host", startHost, {}],
+  ["a host", startBareHost, {}],
 ] as const)("%s with a secret", ([, start, own]) => {
   test.for([
     ["none", {}, /does not use TLS/],
@@ -90,7 +90,7 @@ test("members and a witness work together in the midst of a change of their secr
 });
 
 longTest("hosts with the same secret serve a group", async () => {
-  const { nodes, refusals } = await startGroup(startHost, { secret }, { secret }, { secret });
+  const { nodes, refusals } = await startGroup(startBareHost, { secret }, { secret }, { secret });
   const options = { stateMachine: () => stateMachine, create: true, timeoutMs: 60_000 };
   await Promise.all(nodes.map((host) => host.replica("shared", options)));
   expect(refusals.flat()).toEqual([]);

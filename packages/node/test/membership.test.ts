@@ -6,7 +6,7 @@ import type { Replica, StateMachine } from "@quorate/runtime";
 import { expect, onTestFinished, test } from "vitest";
 import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import type { RefusedConnection } from "../src/network/handshake.ts";
-import { startReplica } from "../src/forming/start-replica.ts";
+import { startMember } from "../src/replica/start.ts";
 import type { StartOptions } from "../src/replica/options.ts";
 import { elect, steady } from "./elections.ts";
 import { temporaryDirectory } from "./processes.ts";
@@ -65,7 +65,7 @@ class Group {
   }
 
   async start(id: NodeId, changes: Changes = {}): Promise<JournalReplica> {
-    const replica = await startReplica({
+    const replica = await startMember({
       id,
       cluster: new Map([1, 2, 3].map((each) => [each, this.address(each)])),
       dataDir: this.dataDir(id),

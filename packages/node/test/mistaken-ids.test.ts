@@ -7,7 +7,7 @@ import type { Replica } from "@quorate/runtime";
 import { expect, onTestFinished, test } from "vitest";
 import { longTest, sampled } from "../../../scripts/suite/effort.ts";
 import { welcomeFrame } from "../src/network/handshake.ts";
-import { startReplica } from "../src/forming/start-replica.ts";
+import { startMember } from "../src/replica/start.ts";
 import type { StartOptions } from "../src/replica/options.ts";
 import { elect, fastForward, steady } from "./elections.ts";
 import { connectStranger, freeAddresses, helloBytes } from "./tcp-nodes.ts";
@@ -18,7 +18,7 @@ type Options = Pick<StartOptions<void, void>, "id" | "cluster" | "clusterId">;
 /** Starts a replica without a state, in an empty directory. It ends with the test. */
 async function start(options: Options): Promise<Replica<void, void>> {
   const dataDir = await mkdtemp(join(tmpdir(), "quorate-"));
-  const replica = await startReplica<void, void>({
+  const replica = await startMember<void, void>({
     clusterId: "test",
     dataDir,
     ...steady,

@@ -11,11 +11,12 @@ import { writeFlightRecord } from "../src/disk/flight-files.ts";
 import { listenInDirectory } from "../src/disk/member-sockets.ts";
 import { makePrivateFolder } from "../src/disk/private-files.ts";
 import { orTemporary } from "../src/disk/temporary-directory.ts";
-import { startReplica } from "../src/forming/start-replica.ts";
-import { startHost } from "../src/host/start-host.ts";
+import { startMember } from "../src/replica/start.ts";
+import { startBareHost } from "../src/host/open.ts";
 import { backUpReplica } from "../src/recovery/back-up-replica.ts";
 import { recoverReplica } from "../src/recovery/recover-replica.ts";
 import { restoreSnapshot } from "../src/recovery/restore-snapshot.ts";
+import { startJoined } from "./joined.ts";
 import { pretendToBeRoot } from "./pretended-root.ts";
 import { temporaryDirectory } from "./processes.ts";
 import { smallBuffers } from "./small-buffers.ts";
@@ -43,18 +44,18 @@ function closedLater<Open extends { close(): Promise<void> }>(open: Open): Open 
 const kinds = {
   async "a fixed member"(dataDir: string): Promise<void> {
     const options = { ...smallBuffers, ...(await alone(dataDir)), leadsAlone: true };
-    const replica = await startReplica({ ...options, stateMachine: new Ledger() });
+    const replica = await startMember({ ...options, stateMachine: new Ledger() });
     await closedLater(replica).propose("a", patient);
     await replica.close();
   },
   async "a local group"(dataDir: string): Promise<void> {
     const options = { ...smallBuffers, discover: "local", dataDir };
-    const replica = await startReplica({ ...options, stateMachine: new Ledger() });
+    const replica = await startJoined({ ...options, stateMachine: new Ledger() });
     await closedLater(replica).propose("a", patient);
     await replica.close();
   },
   async "a host"(dataDir: string): Promise<void> {
-    const host = await startHost(await alone(dataDir));
+    const host = await startBareHost(await alone(dataDir));
     const replica = await closedLater(host).replica("a", {
       stateMachine: () => new Ledger(),
       create: true,
@@ -136,7 +137,7 @@ test("backups, restores, recoveries and flight records are private", async () =>
   const parent = await temporaryDirectory();
   const [dataDir, snapshot] = [await orTemporary(join(parent, "data")), join(parent, "a.snap")];
   const options = { ...smallBuffers, ...(await alone(dataDir)), leadsAlone: true };
-  const replica = await startReplica({ ...options, stateMachine: new Ledger() });
+  const replica = await startMember({ ...options, stateMachine: new Ledger() });
   await closedLater(replica).propose("a", patient);
   await backUpReplica(replica, snapshot, patient);
   await replica.close();
@@ -317,7 +318,7 @@ test("a state that root rescues belongs to the directory's owner", async () => {
   const owners = pretendToBeRoot();
   owners.set(directory, 1000);
   const options = { ...smallBuffers, ...(await alone(directory)), leadsAlone: true };
-  const replica = await startReplica({ ...options, stateMachine: new Ledger() });
+  const replica = await startMember({ ...options, stateMachine: new Ledger() });
   await closedLater(replica).propose("a", patient);
   const { path } = await saveRescued(directory, (disk) => backUpTo(replica, disk, patient));
   expect([owners.of(path), modeOf(path)]).toEqual([1000, 0o600]);

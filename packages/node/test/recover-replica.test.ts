@@ -10,7 +10,7 @@ import { openNodeDisk } from "../src/disk/disk.ts";
 import { inspectDataDir } from "../src/recovery/inspect-data-dir.ts";
 import { planRecovery, type RecoverOptions } from "../src/recovery/plan.ts";
 import { recoverReplica } from "../src/recovery/recover-replica.ts";
-import { startReplica } from "../src/forming/start-replica.ts";
+import { startMember } from "../src/replica/start.ts";
 import { temporaryDirectory } from "./processes.ts";
 import { command, content, filesOf, learnerAdded, leaveDirectory } from "./survivors.ts";
 
@@ -145,7 +145,7 @@ test("a replica on the new directory applies all that was kept, and takes new co
     await mkdir(into);
     const { clusterId } = await recoverReplica({ dataDirs: [from], into, id: 7 });
     const seen: string[] = [];
-    const replica = await startReplica({
+    const replica = await startMember({
       id: 7,
       cluster: { 7: "127.0.0.1:7007" },
       listen: "127.0.0.1:0",

@@ -6,7 +6,7 @@ import { longTest } from "../../../scripts/suite/effort.ts";
 import { freePorts } from "../src/addresses/free-ports.ts";
 import { seedDataDir, type SeedOptions } from "../src/recovery/seed-data-dir.ts";
 import { openSnapshotArchive } from "../src/recovery/snapshot-archive.ts";
-import { startReplica } from "../src/forming/start-replica.ts";
+import { startMember } from "../src/replica/start.ts";
 import { temporaryDirectory } from "./processes.ts";
 
 function seedOf(dataDir: string, state: string): SeedOptions {
@@ -33,7 +33,7 @@ longTest(
         const node = { dataDir: join(directory, String(at)), id: at + 1, cluster };
         await seedDataDir({ ...seedOf(node.dataDir, seed), ...node });
         let state = "";
-        const replica = await startReplica<undefined, string>({
+        const replica = await startMember<undefined, string>({
           ...node,
           tickMs: 20,
           segmentBytes: 65_536,

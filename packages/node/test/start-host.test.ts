@@ -10,11 +10,11 @@ import { longTest } from "../../../scripts/suite/effort.ts";
 import { needs } from "../../../scripts/suite/needs.ts";
 import { poolWatch } from "../src/disk/file-calls.ts";
 import type { FlightRecordResult } from "../src/disk/flight-files.ts";
-import { startReplica } from "../src/forming/start-replica.ts";
+import { startMember } from "../src/replica/start.ts";
 import { openHostDisks } from "../src/host/disks.ts";
 import { BusyDisks, GroupDisk } from "../src/host/group-disk.ts";
 import type { HostOptions } from "../src/host/options.ts";
-import { startHost } from "../src/host/start-host.ts";
+import { startBareHost } from "../src/host/open.ts";
 import { inspectDataDir } from "../src/recovery/inspect-data-dir.ts";
 import { temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
@@ -39,7 +39,7 @@ async function alone() {
 }
 
 async function start(options: HostOptions) {
-  const host = await startHost(options);
+  const host = await startBareHost(options);
   onTestFinished(() => host.close());
   return host;
 }
@@ -49,7 +49,7 @@ test("a host keeps its groups across a restart, and its directory to itself", as
   const { dataDir } = options;
   const first = await start(options);
   await (await first.replica("a", { stateMachine: counter, create: true })).propose("one");
-  await expect(startHost(options)).rejects.toMatchObject({ code: "locked" });
+  await expect(startBareHost(options)).rejects.toMatchObject({ code: "locked" });
   const log = join(dataDir, "host-logs", "group-1-1");
   expect(await inspectDataDir(log)).toMatchObject({ holder: { pid: process.pid } });
   await expect(inspectDataDir(dataDir)).rejects.toThrow(
@@ -59,10 +59,10 @@ test("a host keeps its groups across a restart, and its directory to itself", as
 
   for (const path of [dataDir, log]) {
     await expect(
-      startReplica({ ...options, dataDir: path, stateMachine: counter() }),
+      startMember({ ...options, dataDir: path, stateMachine: counter() }),
     ).rejects.toThrow(`wrong_identity: ${dataDir} is the data directory of a host`);
   }
-  await expect(startHost({ ...options, clusterId: "other" })).rejects.toThrow("wrong_identity");
+  await expect(startBareHost({ ...options, clusterId: "other" })).rejects.toThrow("wrong_identity");
   const again = await start(options);
   const replica = await again.replica("a", { stateMachine: counter, create: true });
   expect((await replica.read(undefined)).answer).toBe(1);
@@ -70,9 +70,9 @@ test("a host keeps its groups across a restart, and its directory to itself", as
 
 test("a host refuses the directory of a single replica, and leaves it as it is", async () => {
   const options = await alone();
-  await (await startReplica({ ...options, stateMachine: counter() })).close();
+  await (await startMember({ ...options, stateMachine: counter() })).close();
   const before = await readdir(options.dataDir);
-  await expect(startHost(options)).rejects.toThrow("is the data directory of a single replica");
+  await expect(startBareHost(options)).rejects.toThrow("is the data directory of a single replica");
   expect(await readdir(options.dataDir)).toEqual(before);
 });
 

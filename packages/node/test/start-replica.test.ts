@@ -5,7 +5,7 @@ import type { Replica, StateMachine } from "@quorate/runtime";
 import { expect, onTestFinished, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import type { RefusedConnection } from "../src/network/handshake.ts";
-import { startReplica } from "../src/forming/start-replica.ts";
+import { startMember } from "../src/replica/start.ts";
 import type { StartOptions } from "../src/replica/options.ts";
 import { elect, steady } from "./elections.ts";
 import { startChild, temporaryDirectory } from "./processes.ts";
@@ -48,7 +48,7 @@ class Group {
     id: number,
     changes: Partial<StartOptions<"all", readonly string[]>> = {},
   ): Promise<JournalReplica> {
-    const replica = await startReplica({
+    const replica = await startMember({
       id,
       cluster: this.cluster,
       dataDir: this.dataDir(id),

@@ -11,7 +11,7 @@ import { longTest } from "../../../scripts/suite/effort.ts";
 import { readRefusal } from "../src/network/handshake.ts";
 import { peerName, urisOf } from "../src/tls/peer-certificate.ts";
 import type { PeerTlsOptions } from "../src/tls/peers.ts";
-import { startReplica } from "../src/forming/start-replica.ts";
+import { startMember } from "../src/replica/start.ts";
 import type { TlsChange } from "../src/tls/credentials.ts";
 import { Authority, type Certified } from "./certificates.ts";
 import { elect, steady } from "./elections.ts";
@@ -368,7 +368,7 @@ longTest("replicas commit over TLS", async () => {
   const replicas = await Promise.all(
     [1, 2, 3].map(async (id) => {
       const dataDir = await mkdtemp(join(tmpdir(), "quorate-tls-"));
-      const replica = await startReplica({
+      const replica = await startMember({
         id,
         cluster,
         dataDir,

@@ -12,7 +12,7 @@ import {
 import { RaftError } from "@quorate/core";
 import { innerOf, type Replica, retryingTimeoutMsOf } from "@quorate/runtime";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
-import { startReplica } from "../src/forming/start-replica.ts";
+import { startMember } from "../src/replica/start.ts";
 import { registeredTracer } from "../src/tracing/registered-tracer.ts";
 import type { Tracer } from "../src/tracing/spans.ts";
 import { withTracing } from "../src/tracing/tracing.ts";
@@ -48,7 +48,7 @@ async function start(
   joins = false,
 ): Promise<LedgerReplica> {
   const directory = await temporaryDirectory();
-  const started = await startReplica({
+  const started = await startMember({
     id,
     cluster: { [id]: address },
     dataDir: join(directory, String(id)),
@@ -74,7 +74,7 @@ async function deposit(replica: LedgerReplica): Promise<number> {
 }
 
 test("the replicas of startReplica and withTracing pass on what a store reports", async () => {
-  const started = await startReplica({
+  const started = await startMember({
     id: 1,
     cluster: { 1: "127.0.0.1:1" },
     listen: "127.0.0.1:0",
@@ -93,7 +93,7 @@ test("the replicas of startReplica and withTracing pass on what a store reports"
 
 test("calls and elections of a replica are spans, below what is active", async () => {
   const tracer = provider.getTracer("test");
-  const started = await startReplica({
+  const started = await startMember({
     id: 1,
     cluster: { 1: "127.0.0.1:1" },
     listen: "127.0.0.1:0",

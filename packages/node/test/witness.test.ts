@@ -3,11 +3,12 @@ import { join } from "node:path";
 import { explain } from "@quorate/runtime";
 import { expect, test, vi } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
-import { startReplica } from "../src/forming/start-replica.ts";
-import { startHost } from "../src/host/start-host.ts";
+import { startMember } from "../src/replica/start.ts";
+import { startBareHost } from "../src/host/open.ts";
 import { backUpReplica } from "../src/recovery/back-up-replica.ts";
 import { recoverReplica } from "../src/recovery/recover-replica.ts";
 import { restoreSnapshot } from "../src/recovery/restore-snapshot.ts";
+import { startJoined } from "./joined.ts";
 import { temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
 import { startWitnessed, tally, untilTestEnds } from "./witnessed.ts";
@@ -24,7 +25,7 @@ test("a witness that waits to be added says how, and its option is known", async
   using warn = vi.spyOn(console, "error").mockImplementation(() => {});
   const [address = ""] = await freeAddresses(1);
   const place = { id: 4, cluster: { 4: address }, dataDir: await temporaryDirectory() };
-  const witness = await untilTestEnds(startReplica({ ...place, join: true, witness: true }));
+  const witness = await untilTestEnds(startMember({ ...place, join: true, witness: true }));
   expect(witness.status().isWitness).toBe(true);
   expect(explain(witness.status())).toContainEqual(
     expect.objectContaining({
@@ -39,7 +40,7 @@ test("an option witness that is no boolean is refused", async () => {
   const [address = ""] = await freeAddresses(1);
   const place = { id: 1, cluster: { 1: address }, dataDir: await temporaryDirectory() };
   const wrong: object = { witness: "true" };
-  await expect(startReplica({ ...place, ...wrong, stateMachine: tally })).rejects.toThrow(
+  await expect(startMember({ ...place, ...wrong, stateMachine: tally })).rejects.toThrow(
     /^invalid_options: witness/,
   );
 });
@@ -50,18 +51,18 @@ test("a witness takes no state machine, no discovery and no host", async () => {
   const place = { id: 1, cluster: { 1: one, 2: two }, dataDir };
   // The compiler objects to these options only if they are written out.
   const asWitness: object = { witness: true };
-  const withMachine = startReplica({ ...place, ...asWitness, stateMachine: tally });
+  const withMachine = startMember({ ...place, ...asWitness, stateMachine: tally });
   await expect(withMachine).rejects.toMatchObject(
     refusal("invalid_options", "leave out stateMachine"),
   );
-  const discovering = startReplica({
+  const discovering = startJoined({
     ...asWitness,
     dataDir,
     discover: "local",
     stateMachine: tally,
   });
   await expect(discovering).rejects.toMatchObject(refusal("invalid_options", "as an arbiter"));
-  const host = startHost({ ...place, ...asWitness });
+  const host = startBareHost({ ...place, ...asWitness });
   await expect(host).rejects.toMatchObject(refusal("invalid_options", "hosts place the copies"));
 });
 
@@ -83,10 +84,11 @@ test("nothing takes the directory of a witness for the state of its group", asyn
     restoreSnapshot({ snapshot: dataDir, dataDir: into, id: 3, cluster }),
   ).rejects.toMatchObject(refusal("snapshot_failed", "it is a witness's"));
   const discover = cluster.get(3) ?? "";
-  for (const options of [placeOf(3), { dataDir, discover, insecure: true }]) {
-    await expect(startReplica({ ...options, stateMachine: tally })).rejects.toMatchObject(
-      refusal("wrong_identity", "is that of a witness"),
-    );
+  for (const start of [
+    () => startMember({ ...placeOf(3), stateMachine: tally }),
+    () => startJoined({ dataDir, discover, insecure: true, stateMachine: tally }),
+  ]) {
+    await expect(start()).rejects.toMatchObject(refusal("wrong_identity", "is that of a witness"));
   }
   expect(await visibleIn(dataDir)).toEqual(files);
   expect(await readdir(directory)).toEqual(["1", "2", "3"]);
@@ -105,7 +107,7 @@ longTest.for(["recovered", "restored"])(
       ? recoverReplica({ dataDirs: [from], into: dataDir, id: 3 })
       : restoreSnapshot({ ...place, snapshot: from }));
     const replica = await untilTestEnds(
-      startReplica({ ...place, clusterId, stateMachine: tally, callTimeoutMs: 60_000 }),
+      startMember({ ...place, clusterId, stateMachine: tally, callTimeoutMs: 60_000 }),
     );
     expect(await tally.on(replica).add(1)).toBe(2);
     expect(replica.members.list().members.map(({ id, isWitness }) => [id, isWitness])).toEqual([

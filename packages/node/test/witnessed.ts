@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import type { Replica } from "@quorate/runtime";
 import { onTestFinished } from "vitest";
-import { startReplica } from "../src/forming/start-replica.ts";
+import { startMember } from "../src/replica/start.ts";
 import { replicated } from "../src/platform/replicated.ts";
 import { temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
@@ -29,12 +29,11 @@ export async function startWitnessed() {
   const cluster = new Map((await freeAddresses(3)).map((address, at) => [at + 1, address]));
   const common = { cluster, tickMs: 20, raft: { electionTimeoutTicks: 25 }, callTimeoutMs: 60_000 };
   const placeOf = (id: number) => ({ ...common, id, dataDir: join(directory, String(id)) });
-  const start = (id: number) =>
-    untilTestEnds(startReplica({ ...placeOf(id), stateMachine: tally }));
+  const start = (id: number) => untilTestEnds(startMember({ ...placeOf(id), stateMachine: tally }));
   const [first, second, witness] = await Promise.all([
     start(1),
     start(2),
-    untilTestEnds(startReplica({ ...placeOf(3), witness: true })),
+    untilTestEnds(startMember({ ...placeOf(3), witness: true })),
   ]);
   await tally.on(first, { idempotencyKey: "first" }).add(1);
   await until("every node knows the witness", () =>

@@ -2,7 +2,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Client } from "@quorate/client";
 import { type ErrorCode, RaftError } from "@quorate/core";
-import { freePorts, openSnapshotArchive, startReplica } from "@quorate/node";
+import { freePorts, openSnapshotArchive, startMember } from "@quorate/node";
 import { exactlyOnce } from "@quorate/runtime";
 import { StoreMachine } from "@quorate/store";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
@@ -321,7 +321,7 @@ test("a client changes members, hands over, and copies a snapshot of a real node
   const directory = testProcesses().directory();
   const [port, absent] = await freePorts(2);
   const dataDir = join(directory, "1");
-  const replica = await startReplica({
+  const replica = await startMember({
     id: 1,
     cluster: { 1: `127.0.0.1:${port}` },
     dataDir,

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { Client } from "@quorate/client";
 import { RaftError } from "@quorate/core";
-import { freePorts, startReplica } from "@quorate/node";
+import { freePorts, startMember } from "@quorate/node";
 import { exactlyOnce } from "@quorate/runtime";
 import { StoreMachine } from "@quorate/store";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
@@ -82,7 +82,7 @@ test("a client asks the node that it names, and no other", async () => {
 test("a real node that leads has nobody to forget, and leads on", async () => {
   const directory = testProcesses().directory();
   const [port] = await freePorts(1);
-  const replica = await startReplica({
+  const replica = await startMember({
     id: 1,
     cluster: { 1: `127.0.0.1:${port}` },
     dataDir: join(directory, "1"),

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { connectStore, type ConnectStoreOptions } from "@quorate/client";
 import { assembleMember, type Store } from "@quorate/coordinate";
-import { freePorts, startReplica, storePlatform } from "@quorate/node";
+import { freePorts, startMember, storePlatform } from "@quorate/node";
 import { storeFormat, type StoreMember } from "@quorate/store";
 import { onTestFinished } from "vitest";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
@@ -53,7 +53,7 @@ export async function group(
     const { member, program } = assembleMember({ platform, formatMax });
     const { stateMachine, companion } = program;
     const place = { id: at + 1, cluster, dataDir: join(directory, String(at)) };
-    const replica = await startReplica({
+    const replica = await startMember({
       ...place,
       stateMachine,
       companion: at === 0 && overview !== undefined ? overview.companion(companion) : companion,

@@ -1,12 +1,6 @@
 import { checkFlag } from "@quorate/core";
 import type { Host } from "@quorate/host";
-import {
-  DirectoryListener,
-  hostLabel,
-  type HostOptions,
-  startHost as startBareHost,
-  warnThrough,
-} from "@quorate/node";
+import { DirectoryListener, hostLabel, type HostOptions, warnThrough } from "@quorate/node";
 
 /**
  * Starts a host of many groups in this process, with one port and one link to each other host:
@@ -41,6 +35,7 @@ import {
  * ```
  */
 export async function startHost(options: HostOptions): Promise<Host> {
+  const { startBareHost } = await import("./bare.ts");
   // That function says what is wrong.
   if (typeof options !== "object" || options === null) return startBareHost(options);
   const { adminSocket = true } = options;

@@ -1,9 +1,13 @@
 import { checkFlag } from "@quorate/core";
 import {
   type AnyStartOptions,
+  discovers,
   type InstanceStartOptions,
-  startReplica as startBareReplica,
+  startInstance,
+  startMember,
   type Warn,
+  warnOfUnreadVariables,
+  warnOfUnusedOptions,
   warnThrough,
   type WitnessStartOptions,
 } from "@quorate/node";
@@ -67,21 +71,25 @@ export async function startReplica<Query, Answer>(
     | WitnessStartOptions,
 ): Promise<Replica<Query, Answer>> {
   // That function says what is wrong.
-  if (typeof options !== "object" || options === null) return startBareReplica(options);
+  if (typeof options !== "object" || options === null) return startMember(options);
   const { adminSocket = true } = options;
   checkFlag("adminSocket", adminSocket);
   const socketDir = adminSocket ? options.dataDir : undefined;
   const tell = warnThrough(options.onError);
   const warn: Warn = (error) => tell(forReplica(error, socketDir));
   const operation = new ReplicaOperation<Query, Answer>(options, warn);
-  const replica = await startBareReplica<Query, Answer>(
-    { ...options, companion: operation.companion, onError: warn },
-    {
-      onEnded: () => operation.close(),
-      statusCommand: adminSocket ? statusCommand : undefined,
-      reword: withOptionNames,
-    },
-  ).catch((error: unknown) => {
+  warnOfUnusedOptions("startReplica", options, { witness: true, adminSocket: true });
+  warnOfUnreadVariables("startReplica", options);
+  const own = { ...options, companion: operation.companion, onError: warn };
+  const setting = {
+    onEnded: () => operation.close(),
+    statusCommand: adminSocket ? statusCommand : undefined,
+    reword: withOptionNames,
+  };
+  const starting = discovers(own)
+    ? startInstance(own, setting).then(({ instance }) => instance.joined)
+    : startMember(own, setting);
+  const replica = await starting.catch((error: unknown) => {
     throw forReplica(error, socketDir);
   });
   await operation.attach(replica, socketDir);

@@ -6,9 +6,7 @@ import {
   NodeClock,
   NodeRandom,
   replicated,
-  startHost,
   type StartOptions,
-  startReplica,
   whileLeader,
 } from "@quorate/node";
 import {
@@ -21,6 +19,8 @@ import {
 } from "@quorate/runtime";
 import { LoopbackHub } from "@quorate/runtime/testing";
 import { MemoryDisk } from "@quorate/wal/testing";
+import { startHost } from "../../src/host/start.ts";
+import { startReplica } from "../../src/replica/start.ts";
 import { temporaryDirectory } from "../../../node/test/processes.ts";
 import { smallBuffers } from "../../../node/test/small-buffers.ts";
 import { until } from "../../../node/test/until.ts";

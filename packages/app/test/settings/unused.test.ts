@@ -1,6 +1,8 @@
 import { processWide } from "@quorate/core";
-import { freePorts, startHost, startReplica, variableUse } from "@quorate/node";
+import { freePorts, variableUse } from "@quorate/node";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { startHost } from "../../src/host/start.ts";
+import { startReplica } from "../../src/replica/start.ts";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import { temporaryDirectory } from "../../../node/test/processes.ts";
 import { defaultStore } from "../../src/default-store.ts";

@@ -2,7 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { connectStore } from "@quorate/client";
-import { freePorts, replicated, startReplica } from "@quorate/node";
+import { freePorts, replicated, startMember } from "@quorate/node";
 import { decodeSessionResult, exactlyOnce } from "@quorate/runtime";
 import { structured } from "quorate";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -148,7 +148,7 @@ test.for(releasesWith("typed"))("the typed state of release %s opens whole", asy
   });
   const cluster = { 1: `127.0.0.1:${(await freePorts(1))[0]}` };
   const options = { id: 1, cluster, dataDir, segmentBytes: 8192, reserveBytes: 0 };
-  const replica = await startReplica({ ...options, stateMachine: stock });
+  const replica = await startMember({ ...options, stateMachine: stock });
   onTestFinished(() => replica.close());
   if (isSince("0.7.0", name)) {
     // What was done once is not done again.
@@ -179,7 +179,7 @@ test.for(releasesWith("database"))(
     const database = new Database({ ...saved, records });
     const cluster = { 1: `127.0.0.1:${(await freePorts(1))[0]}` };
     const options = { id: 1, cluster, dataDir: `${folder}/1`, segmentBytes: 8192, reserveBytes: 0 };
-    const replica = await startReplica({ ...options, stateMachine: exactlyOnce(database) });
+    const replica = await startMember({ ...options, stateMachine: exactlyOnce(database) });
     onTestFinished(() => replica.close());
     for (const [at, hex] of saved.proposed.entries()) {
       const { result } = await replica.propose(Buffer.from(hex, "hex"), { timeoutMs: 600_000 });

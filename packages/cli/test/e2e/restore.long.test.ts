@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { Client, connectStore } from "@quorate/client";
 import { assembleMember } from "@quorate/coordinate";
 import { at } from "@quorate/core";
-import { startReplica, storePlatform } from "@quorate/node";
+import { startMember, storePlatform } from "@quorate/node";
 import { expect, onTestFinished, test } from "vitest";
 import { releasesWith } from "../releases.ts";
 import { until } from "../../../node/test/until.ts";
@@ -141,7 +141,7 @@ test("users and their rights outlast a restore, and so does a client that is log
     callTimeoutMs: budget.timeoutMs,
   });
   const place = { id: 1, cluster: { 1: node.address }, dataDir: node.dataDir };
-  const replica = await startReplica({ ...place, ...program, leadsAlone: true });
+  const replica = await startMember({ ...place, ...program, leadsAlone: true });
   onTestFinished(() => replica.close());
   await control(member);
   await replica.close();

@@ -85,7 +85,7 @@ const groupOptionNames = {
  * Starts a host as `startHost` does, but without the socket for the command. `onEnded` is awaited when the host
  * has ended, before its directory is unlocked, and must not reject.
  */
-export async function openInProcess(
+export async function startBareHost(
   options: HostOptions,
   onEnded?: () => Promise<void>,
 ): Promise<Host> {
