@@ -50,7 +50,7 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   "node-sockets":
     /node\/src\/(disk\/(data-directory|member-sockets|temporary-directory)|addresses\/reachability)/,
   "node-guest":
-    /packages\/node\/src\/(system\/|tls\/|network\/tcp|tracing\/|thread\/(exit|signals|linked-thread)|disk\/(disk|claim|directory-listener)|forming\/(before-start|unused-|variables)|replica\/(protection|propose-once|open-session|while-leader)|platform\/structured|backup\/proxies)/,
+    /packages\/node\/src\/(system\/|tls\/|network\/tcp|tracing\/|thread\/(exit|signals|linked-thread)|disk\/(disk|claim|directory-listener)|forming\/(before-start|platforms|unused-|variables)|replica\/(protection|propose-once|open-session|while-leader)|platform\/structured|backup\/proxies)/,
   node: /packages\/node\/src\/(?!index|addresses\/free-ports|host\/|recovery\/store-summary)/,
   // Loaded when a group on hosts is saved or restored, which the command does without the code of hosts.
   "group-files":
