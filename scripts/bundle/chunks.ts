@@ -24,14 +24,14 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   wal: /packages\/wal\/src\/(index|testing\/memory-disk)\./,
   // Small modules that import next to nothing.
   small:
-    /\/(time\/(all-ended|scope|context)|call-queue|line|sequence-window|network\/names|model\/keys|system\/version)\./,
+    /\/(time\/(all-ended|scope|context)|call-queue|line|sequence-window|network\/names|model\/keys|inner\/version)\./,
   "peer-texts": /runtime\/src\/api\/peer-texts\./,
   // Those of them that `quorate put` does without.
   limits: /\/(model\/limits|api\/(duration|version))\./,
   "runtime-clients":
     /\/runtime\/src\/(api\/(finding|state-machine)|options\/schema|time\/(alerts|guarded|wait-queue))\./,
   "runtime-guest":
-    /packages\/(runtime\/src\/((api|options|time|queues|explain|sessions|observe)\/(?!parts)|loop\/forwarding-replica|members\/calls|base\/events|versions\/words|network\/(peer-book|link-probe|contacts)|leadership\/leader-work)|forming\/src\/(backup\/(target|watch-file)|state-name|departure-time))/,
+    /packages\/(runtime\/src\/((api|inner|options|time|queues|explain|sessions|observe)\/(?!parts)|loop\/forwarding-replica|members\/calls|base\/events|versions\/words|network\/(peer-book|link-probe|contacts)|leadership\/leader-work)|forming\/src\/(backup\/(target|watch-file)|state-name|departure-time))/,
   runtime: /packages\/(runtime|forming)\/src\/index\./,
   // Apart from all that needs Node.js, since the simulator runs the store in browsers too.
   "store-front":

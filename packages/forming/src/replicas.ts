@@ -154,8 +154,9 @@ export class Replicas<Query, Answer> {
     const replica = this.member?.replica;
     // The instance has ended for another reason, so nobody else says what has become of the state.
     replica?.subscribe((event) => {
-      if (event.kind !== "failed" || innerOf(replica).fileWatch?.trouble?.isDeleted !== true)
+      if (event.kind !== "failed" || innerOf(replica).fileWatch?.trouble?.isDeleted !== true) {
         return;
+      }
       if (event.error instanceof RaftError) this.#options.warn(event.error);
     });
     await replica?.close();

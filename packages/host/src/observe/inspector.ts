@@ -128,8 +128,9 @@ export class Inspector implements HostInspector {
   }
 
   isReady(isLocal: boolean): boolean {
-    if (this.#deps.isClosed() || innerOf(this.catalog).fileWatch?.trouble?.isDeleted === true)
+    if (this.#deps.isClosed() || innerOf(this.catalog).fileWatch?.trouble?.isDeleted === true) {
       return false;
+    }
     return isLocal || this.#deps.startup.isReady();
   }
 

@@ -29,8 +29,9 @@ export class PeerFormats {
   async ask(id: NodeId): Promise<PeerFormat | RaftError> {
     const waitMs = Math.min(this.#waitMs, this.#group.timeoutMs);
     const answer = await this.#group.ask(id, { kind: "format", ids: [] }, waitMs).catch(expected);
-    if (!(answer instanceof RaftError))
+    if (!(answer instanceof RaftError)) {
       return { agreed: answer[0] ?? 0, readable: answer[1] ?? formatUnsaid };
+    }
     if (answer.code === "deadline_exceeded") this.#waitMs = 2 * waitMs;
     return answer;
   }
