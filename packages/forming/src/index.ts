@@ -24,4 +24,3 @@ export {
 export type { Endpoint, FolderPool } from "./ports.ts";
 export { instanceCountMax, times as formingTimes } from "./rules/limits.ts";
 export type { ContinuationPlan } from "./rules/continuation-plan.ts";
-export type { FormingOptions } from "./user-options.ts";

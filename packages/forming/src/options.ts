@@ -1,6 +1,7 @@
 import { isSafe, type RaftError, shown } from "@quorate/core";
 import {
   type FormingEvent,
+  type FormingOptions,
   type FormingStatus,
   type InnerCompanion,
   refuse,
@@ -13,7 +14,6 @@ import type { BackupTarget } from "./backup/target.ts";
 import type { Endpoint, FolderPool } from "./ports.ts";
 import { instanceCountMax, times } from "./rules/limits.ts";
 import { type Policy, policyOf } from "./rules/policy.ts";
-import type { FormingOptions } from "./user-options.ts";
 
 /** The options that all replicas of an instance share. The instance supplies the id, peers and network. */
 export type SharedOptions<Query, Answer> = Omit<

@@ -85,6 +85,7 @@ export type {
   ReportedEvent,
 } from "./api/group-update.ts";
 export type { FormingEvent, FormingStatus, InstanceView } from "./api/forming.ts";
+export type { FormingOptions } from "./options/forming.ts";
 export type { ReplicaEvent } from "./api/replica-event.ts";
 export type { MemoryOptions } from "./options/memory.ts";
 export type { MemberOrNew, MemberWish, NewMember } from "./api/member-wish.ts";

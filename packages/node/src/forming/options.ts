@@ -1,4 +1,5 @@
-import type { BackupTarget, FormingOptions } from "@quorate/forming";
+import type { BackupTarget } from "@quorate/forming";
+import type { FormingOptions } from "@quorate/runtime";
 import type { AnyStartOptions } from "../replica/options.ts";
 import type { Discover } from "./discovery.ts";
 

@@ -1,6 +1,6 @@
 import { ignoreError } from "@quorate/core";
-import { type BackupTarget, type FormingOptions, Instance } from "@quorate/forming";
-import { checkWanted, type Disk } from "@quorate/runtime";
+import { type BackupTarget, Instance } from "@quorate/forming";
+import { checkWanted, type Disk, type FormingOptions } from "@quorate/runtime";
 import { type Address, isWildcard, parseAddress } from "../addresses/address.ts";
 import type { Proxies } from "../backup/proxies.ts";
 import { backupSettingOf, backupTargetOf } from "../backup/target-of.ts";

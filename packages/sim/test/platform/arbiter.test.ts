@@ -1,6 +1,6 @@
 // The numbers are those of the pitfalls F1, F2 and so on in scripts/mutants/rows.ts.
 import { at } from "@quorate/core";
-import type { FormingOptions } from "@quorate/forming";
+import type { FormingOptions } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import { endAll, startAfresh } from "../services/platform/episodes/backups.ts";

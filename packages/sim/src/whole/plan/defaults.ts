@@ -1,4 +1,4 @@
-import type { FormingOptions } from "@quorate/forming";
+import type { FormingOptions } from "@quorate/runtime";
 import { keepsDefaults } from "../../plan/defaults.ts";
 import { electionMsOf, type WholePlan } from "./plan.ts";
 

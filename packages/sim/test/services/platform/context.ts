@@ -1,6 +1,6 @@
 import type { Processes } from "@quorate/coordinate";
 import type { MemoryDisk } from "@quorate/wal/testing";
-import type { FormingOptions } from "@quorate/forming";
+import type { FormingOptions } from "@quorate/runtime";
 import { episodeNamesOf, type EpisodeName, type Membership } from "./episode-names.ts";
 import type { PlatformPlan } from "./plan.ts";
 import type { PlatformCheckers } from "./checkers/all.ts";

@@ -10,7 +10,7 @@ import {
   text,
   whole,
 } from "@quorate/wire";
-import type { FormingOptions } from "@quorate/forming";
+import type { FormingOptions } from "@quorate/runtime";
 import { Draw } from "../../../src/engine/draw.ts";
 import { platformDefaultsFor } from "../../../src/whole/plan/defaults.ts";
 import {

@@ -1,4 +1,4 @@
-import type { FormingEvent } from "@quorate/runtime";
+import type { FormingEvent } from "../api/forming.ts";
 
 /** How an instance takes part in a group that forms itself. Every option has a default. */
 export interface FormingOptions {
