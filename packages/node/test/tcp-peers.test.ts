@@ -98,7 +98,7 @@ test("a peer stays connected when the group hears of a place that it has left", 
 });
 
 test("a hello says nothing of an address that leads everywhere", async () => {
-  const one = await openNode(1, { listen: "0.0.0.0:0" });
+  const one = await openNode(1, { listen: "0.0.0.0:0", insecure: true });
   const two = await openNode(2, { listen: "127.0.0.1:0" });
   pointTo(one, new Map([[2, two.address]]));
   await until("one is connected", () => one.connected.has(2));
