@@ -104,9 +104,8 @@ export class GroupOverview {
 
   #start(deps: OverviewDeps): void {
     const { replica, node } = deps;
-    // Only an instance can leave.
-    const words =
-      "leave" in deps ? new FormingWords(() => replica.status(), node.confState) : undefined;
+    const isInstance = innerOf(replica).life !== undefined;
+    const words = isInstance ? new FormingWords(() => replica.status(), node.confState) : undefined;
     const poller = new GroupPoller(replica.id, {
       clock: this.#clock,
       ask: (to, question, timeoutMs) => {
