@@ -20,6 +20,8 @@ const exempt: Readonly<Record<string, string>> = {
   "packages/runtime/src/options/read.ts readDemandOf": "checks options",
   "packages/runtime/src/sessions/records.ts readSessionRecords":
     "collects the records; `decodeSessionRecord` reads them",
+  "packages/runtime/src/snapshots/snapshotter.ts readWhole":
+    "only drains a `SnapshotReader`, which reads the file",
   "packages/host/src/backups/save.ts readBackup": "passes on a stream without reading it",
   "packages/node/src/host/restore-files.ts readBackupFolder":
     "finds files; `openSnapshot` reads them",
