@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { sized } from "../../../scripts/suite/effort.ts";
 import { AssertionError } from "./assert.ts";
 import { type Entry, entryBytes, newEntry } from "./entry.ts";
-import { chunkLength, EntryList, packedCountMax } from "./entry-list.ts";
+import { chunkLength, EntryList, looseCount, packedCountMax } from "./entry-list.ts";
 import { SeededRandom } from "./random.ts";
 import { RaftNode } from "./raft-node.ts";
 
@@ -114,7 +114,9 @@ test("a node packs what it has applied, and sends it to a follower that comes la
   };
   leader.campaign();
   settle(2);
-  for (let index = 2; index <= 3 * chunkLength; index++) leader.propose(command(index).data);
+  for (let index = 2; index <= looseCount + 3 * chunkLength; index++) {
+    leader.propose(command(index).data);
+  }
   const before = leader.entries(1, leader.lastIndex);
   settle(2);
   expect(leader.entries(chunkLength + 1, chunkLength + 1)[0]).not.toBe(before[chunkLength]);

@@ -13,6 +13,9 @@ import type { Outline } from "./outline.ts";
 /** How many entries a chunk holds. */
 export const chunkLength = 256;
 
+/** So many applied entries stay unpacked. A driver that evicts entries has usually done so by then. */
+export const looseCount: number = 16 * chunkLength;
+
 /** The most data that is packed, in bytes: the objects of longer commands matter less than copying them. */
 const packedBytesMax = 512 * chunkLength;
 
@@ -103,6 +106,8 @@ export class EntryList {
   /** The index of the first place of `#recent`. Those before `#oldEnd` are `gone`. */
   #recentStart: LogIndex;
   #changeIndexMax: LogIndex;
+  /** An upper bound on the index of the last entry that is no command. */
+  #otherIndexMax: LogIndex;
 
   /** A list of `entries`, the first of which has, or will have, this index. */
   constructor(firstIndex: LogIndex, entries: readonly Entry[] = []) {
@@ -112,7 +117,7 @@ export class EntryList {
     this.#oldEnd = firstIndex;
     this.#recentStart = firstIndex;
     this.#recent = [];
-    this.#changeIndexMax = none;
+    this.#changeIndexMax = this.#otherIndexMax = none;
     for (const entry of entries) this.push(entry);
   }
 
@@ -127,6 +132,7 @@ export class EntryList {
     copy.#oldStart = this.#oldStart;
     copy.#oldEnd = this.#oldEnd;
     copy.#changeIndexMax = this.#changeIndexMax;
+    copy.#otherIndexMax = this.#otherIndexMax;
     return copy;
   }
 
@@ -201,6 +207,7 @@ export class EntryList {
     this.#sums.push((this.#sums[this.#recent.length] ?? 0) + entryBytes(entry));
     this.#recent.push(entry);
     this.lastIndex++;
+    if (entry.kind !== "command") this.#otherIndexMax = entry.index;
     if (entry.kind === "conf-change") this.#changeIndexMax = entry.index;
   }
 
@@ -234,14 +241,21 @@ export class EntryList {
     while (outline.lastIndex < index) {
       const next = outline.lastIndex + 1;
       const pack = this.#packOf(next);
-      if (pack === undefined) {
-        outline.push(this.at(next));
-        continue;
-      }
-      const start = this.#placeOf(next);
-      const count = Math.min(chunkLength - start, index + 1 - next);
-      pack.addTo(outline, start, count);
+      if (pack !== undefined) {
+        const start = this.#placeOf(next);
+        pack.addTo(outline, start, Math.min(chunkLength - start, index + 1 - next));
+      } else if (this.#areRecentCommands(next, index)) {
+        // The sums give the lengths without reading the entries, which have left the processor's cache.
+        const sums = this.#sums.slice(next - this.#recentStart, index + 2 - this.#recentStart);
+        outline.pushCommands(this.termAt(next), sums, entryOverheadBytes);
+      } else outline.push(this.at(next));
     }
+  }
+
+  /** Whether the entries from `from` up to and including `to` are recent commands of one term. */
+  #areRecentCommands(from: LogIndex, to: LogIndex): boolean {
+    const isPlain = from >= this.#oldEnd && from > this.#otherIndexMax;
+    return isPlain && this.termAt(from) === this.termAt(to);
   }
 
   /** Moves the entries up to `index`, which must exist, into full chunks; at most `packedCountMax`. */

@@ -26,15 +26,16 @@ function outlined(entries: readonly Entry[]): string {
     .join("\n");
 }
 
-test.each([1, 2, 3])("a log that evicts answers like one that does not, seed %i", (seed) => {
+test.each([1, 2, 3, 4])("a log that evicts answers like one that does not, seed %i", (seed) => {
   const random = new SeededRandom(seed, 1);
   const between = (low: number, high: number): number => low + (random.uint32() % (high - low + 1));
-  const all = drawEntries(random, 5000);
+  const all = drawEntries(random, 6000);
   const whole = new Log(origin, all);
   let log = new Log(origin, all);
   for (let applied = 0; applied < all.length;) {
     applied = Math.min(all.length, applied + between(1, 200));
-    log.applied(applied);
+    // Entries are evicted both from packs and before they are packed.
+    if (seed % 2 === 1) log.applied(applied);
     log.evict(between(Math.max(0, applied - 300), applied));
     if (between(0, 9) === 0) {
       const index = between(whole.base.index, applied);

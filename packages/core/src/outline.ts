@@ -90,8 +90,8 @@ export class Outline {
     this.pushCommands(term, [0, data.length]);
   }
 
-  /** Adds commands of `term` after the last entry. Each reaches from one of `offsets` to the next. */
-  pushCommands(term: Term, offsets: ArrayLike<number>): void {
+  /** Adds commands of `term` after the last entry. Each ends `gapBytes` before the next of `offsets`. */
+  pushCommands(term: Term, offsets: ArrayLike<number>, gapBytes = 0): void {
     const count = offsets.length - 1;
     const index = this.lastIndex + 1;
     if (this.#terms[this.#terms.length - 1]?.term !== term) this.#terms.push({ term, index });
@@ -101,7 +101,7 @@ export class Outline {
       if (place === 0) blocks.push(new Uint32Array(blockLength));
       const block = at(blocks, blocks.length - 1);
       for (; done < count && place < blockLength; done++) {
-        block[place++] = (offsets[done + 1] ?? 0) - (offsets[done] ?? 0);
+        block[place++] = (offsets[done + 1] ?? 0) - (offsets[done] ?? 0) - gapBytes;
       }
     }
     this.lastIndex += count;

@@ -350,6 +350,15 @@ export class RaftNode {
     return this.#state.log.evictedIndex;
   }
 
+  /** The last index that all followers of this node are known to have. Only a leader has followers. @internal */
+  get replicatedIndex(): LogIndex {
+    const { role, log } = this.#state;
+    let index = log.lastIndex;
+    if (role.kind !== "leader") return index;
+    for (const { progress } of role.peers.values()) index = Math.min(index, progress.matchIndex);
+    return index;
+  }
+
   /** Whether this node leads, and has yet to find out where the log of `peer` matches. @internal */
   isProbing(peer: NodeId): boolean {
     const { role } = this.#state;

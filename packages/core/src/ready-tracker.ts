@@ -2,6 +2,7 @@ import { assert, at, dropFirst, lastOf, sliceOf } from "./assert.ts";
 import { noteSynced } from "./backoff.ts";
 import { countOwnVote } from "./election.ts";
 import type { Entry } from "./entry.ts";
+import { looseCount } from "./entry-list.ts";
 import { RaftError } from "./errors.ts";
 import type { DriverState } from "./fingerprint.ts";
 import { shownWithType } from "./given.ts";
@@ -303,7 +304,7 @@ export class ReadyTracker {
     if (state.applyingChanges.length > 0) this.#applyChanges(index);
     state.appliedIndex = index;
     leaveJointIfDue(state);
-    state.log.applied(index);
+    state.log.applied(index - looseCount);
   }
 
   /** Configuration changes up to `index` take effect, one after the other. */

@@ -12,6 +12,7 @@ export type CoreView = Pick<
   | "firstIndex"
   | "lastIndex"
   | "evictedIndex"
+  | "replicatedIndex"
   | "confState"
   | "confIndex"
   | "snapshot"

@@ -43,6 +43,11 @@ interface Filling {
   readonly onPassingError: () => void;
 }
 
+/**
+ * The memory that applied entries may take while no follower lacks them, in bytes. So few entries die before the
+ * garbage collector takes them for long-lived, and they still serve a new leader's followers.
+ */
+export const shortTailBytes: number = 512 * 1024;
 /** The tail is shortened in steps of this share of it. */
 const stepShare = 1 / 4;
 /**
@@ -85,8 +90,9 @@ export class LogReader {
   readonly #components: UsedComponents;
   /** Hears of the reads that are repeated after a transient error. */
   readonly #task: BackgroundTask;
-  /** How much memory the applied entries may take. */
-  readonly #tailBytes: number;
+  /** How much memory the applied entries may take: always, and at a leader whose followers lack them. */
+  readonly #tailBytesMin: number;
+  readonly #tailBytesMax: number;
   /** Measures the memory of the applied entries. */
   readonly #meter: LogMeter;
   readonly #followers = new LazyMap<NodeId, Lane<AppendEntries>>();
@@ -101,11 +107,13 @@ export class LogReader {
   #isStopped = false;
 
   constructor(components: UsedComponents) {
-    const tailBytes = components.options.logTailBytes;
+    const { logTailBytes } = components.options;
     this.#task = components.background.task("read-log");
     this.#components = components;
-    this.#tailBytes = tailBytes;
-    this.#meter = new LogMeter(Math.ceil((tailBytes * stepShare) / 4), none);
+    this.#tailBytesMax = logTailBytes;
+    this.#tailBytesMin =
+      logTailBytes === Infinity ? Infinity : Math.min(logTailBytes, shortTailBytes);
+    this.#meter = new LogMeter(Math.ceil((this.#tailBytesMin * stepShare) / 4), none);
   }
 
   /** Whether a read waits for the next tick. */
@@ -126,10 +134,15 @@ export class LogReader {
 
   /** Evicts the oldest applied entries, if they take too much memory. */
   evict(): void {
-    if (this.#meter.bytes <= this.#tailBytes) return;
-    const index = this.#meter.indexLeaving(this.#tailBytes * (1 - stepShare));
+    if (this.#meter.bytes <= this.#tailBytesMin) return;
+    const { node } = this.#components;
+    // Twice as much, so that none of those entries is among the step that is evicted.
+    const lackedBytes = 2 * this.#meter.bytesAfter(node.replicatedIndex);
+    const tailBytes = Math.min(Math.max(this.#tailBytesMin, lackedBytes), this.#tailBytesMax);
+    if (this.#meter.bytes <= tailBytes) return;
+    const index = this.#meter.indexLeaving(tailBytes * (1 - stepShare));
     this.#meter.restartAfter(index);
-    this.#components.node.evict(index);
+    node.evict(index);
   }
 
   /** Returns those of `messages` that can be sent now. The others are sent later, or dropped. */

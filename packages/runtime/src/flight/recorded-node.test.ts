@@ -32,6 +32,7 @@ const reads = [
   "fingerprint",
   "image",
   "isProbing",
+  "replicatedIndex",
   "check",
   // Evicting takes only the data of commands, which no recording has, and changes no decision.
   "evict",

@@ -47,7 +47,7 @@ export interface MemoryOptions {
 
   /**
    * How much memory the applied entries of the log may take, in bytes, at least 0. Older ones are read from
-   * the disk when they are needed.
+   * the disk when they are needed. Beyond 512 KiB, only a leader keeps them, for followers that lack them.
    *
    * @default 4 MiB
    * @internal

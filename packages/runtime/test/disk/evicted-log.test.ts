@@ -3,7 +3,7 @@ import type { Disk, DiskFile } from "@quorate/runtime";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { expect, test } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
-import { sliceCountMax } from "../../src/disk/log-reader.ts";
+import { shortTailBytes, sliceCountMax } from "../../src/disk/log-reader.ts";
 import { Cluster, type ClusterOptions, type Member } from "../cluster.ts";
 import { LastCommand } from "../last-command.ts";
 
@@ -44,6 +44,23 @@ test("a follower that is far behind catches up from the leader's disk", async ()
   const { cluster, leader, bringBack } = await withFollowerBehind();
   expect(leader.replica.status().memory.logBytes).toBeLessThan(8000);
   expect(await cluster.read(await bringBack())).toEqual(texts);
+  await cluster.close();
+});
+
+test("only a leader keeps more than a short tail, and only while a follower lacks it", async () => {
+  const cluster = await Cluster.ready(3, { segmentBytes: 1024 * 1024 });
+  const { leader } = cluster;
+  const tailsAfterWrites = async (): Promise<string[]> => {
+    for (let count = 0; count < 20; count++) await cluster.write(leader, "x".repeat(100_000));
+    await cluster.run(200);
+    return [leader, ...cluster.others(leader)].map(({ raft }) => {
+      const count = raft.lastIndex - raft.evictedIndex;
+      return count * 100_000 <= shortTailBytes ? "short" : count >= 20 ? "all" : "some";
+    });
+  };
+  expect(await tailsAfterWrites()).toEqual(["short", "short", "short"]);
+  await cluster.crash(cluster.followers[0]?.id ?? 0);
+  expect(await tailsAfterWrites()).toEqual(["all", "short"]);
   await cluster.close();
 });
 
