@@ -1,5 +1,11 @@
+import { mkdtempDisposableSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { collectionFigure } from "../src/counts/count-figures.ts";
+import { startCounted } from "../src/counts/replica-counts.ts";
 import { measureMessages } from "../src/messages.ts";
+import { withGroup } from "../src/replica-group.ts";
 import { LocalGroup } from "./local-group.ts";
 
 /**
@@ -47,4 +53,14 @@ describe("a group of replicas", () => {
     // sectors.
     expect(copiedBytes / bytes).toBeLessThan(9.6);
   });
+});
+
+test("long commands seldom make a follower collect its whole heap", async () => {
+  using dir = mkdtempDisposableSync(join(tmpdir(), "quorate-collections-"));
+  const { value } = await withGroup(
+    dir.path,
+    (at) => startCounted(3, at),
+    (group) => collectionFigure(group, 3),
+  );
+  expect(value).toBeLessThan(15);
 });

@@ -24,7 +24,22 @@ async function loadFigures(group: ReplicaGroup, rounds: number): Promise<Figure[
     const counted = await countRounds(group, { clients, bytes: 16, writes }, rounds);
     figures.push(...shareFigures(counted, clients));
   }
-  return figures;
+  return [...figures, await collectionFigure(group, rounds)];
+}
+
+/** How often long commands make a follower mark its whole heap, which depends on the habits of V8. */
+export async function collectionFigure(group: ReplicaGroup, rounds: number): Promise<Figure> {
+  const load = { clients: 256, bytes: 4096, writes: 2 ** 17 };
+  const counted = await countRounds(group, load, rounds);
+  const perGibibyte = ({ fullCollections }: ReplicaCounts): number =>
+    (fullCollections * 2 ** 30) / load.bytes;
+  return {
+    group: "counts",
+    better: "less",
+    name: `full collections of a follower, ${voters} voters, 256 clients, 4 KiB`,
+    unit: "per GiB",
+    ...medianOf(counted, (round) => round.follower(perGibibyte)),
+  };
 }
 
 /** The same load several times: some rounds include rare costs, such as a new segment. */

@@ -30,6 +30,7 @@ import type { PendingConnection } from "./pending-handshakes.ts";
 import type { PeerTls } from "../tls/peers.ts";
 import type { TcpLimits } from "./options.ts";
 import type { Pulse } from "./pulse.ts";
+import { hastenYoungCollection } from "./young-collections.ts";
 
 /** What an `Acceptor` needs to know. */
 export interface AcceptorOptions {
@@ -203,6 +204,7 @@ export class Acceptor {
     const reader = new FrameReader({ frameBytesMax: limits.frameBytesMax });
     socket.on("data", (bytes: Buffer) => {
       accepted.received += bytes.length;
+      hastenYoungCollection(bytes.length);
       try {
         const frames = reader.push(bytes);
         for (let i = 0; i < frames.length; i++) {
