@@ -238,8 +238,8 @@ export const writeMutants: readonly Mutant[] = [
     patches: [
       {
         file: proposals,
-        find: "if (proposal.place.term === entry.term && result !== undefined) {",
-        replace: "if (result !== undefined) {",
+        find: "if (proposal.place.term === entry.term && results[start] !== undefined) {",
+        replace: "if (results[start] !== undefined) {",
       },
     ],
     why: "Whoever waits for an index is told that it is done, whichever entry was committed there.",

@@ -8,12 +8,12 @@ import {
   type Session,
   type SessionOptions,
 } from "@quorate/runtime";
-import { Cluster, Watched } from "./cluster.ts";
+import { Cluster, type ClusterOptions, Watched } from "./cluster.ts";
 import { bytesOf, Journal } from "./journal.ts";
 
 /** Returns three replicas whose journals know sessions, once one of them leads. */
-export async function newCluster(): Promise<Cluster> {
-  const cluster = new Cluster(3);
+export async function newCluster(options: ClusterOptions = {}): Promise<Cluster> {
+  const cluster = new Cluster(3, options);
   for (const id of cluster.voters) {
     await cluster.start(id, undefined, { stateMachine: exactlyOnce(new Journal()) });
   }

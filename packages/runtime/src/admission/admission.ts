@@ -11,6 +11,7 @@ import {
   CommandWindow,
   type CommandWindowOptions,
   leaderQueueMs,
+  type WindowLimits,
 } from "../queues/command-window.ts";
 import type { Flight } from "../queues/in-flight.ts";
 import { queuedMsMin } from "../queues/latency-estimator.ts";
@@ -97,6 +98,8 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
   readonly #freeing = new LazyMap<Command, number>();
   /** The flight that a leader's next command may join. */
   #open: Flight | undefined;
+  /** The limits of the window for the present run of commands, once a second command has needed them. */
+  #limits: WindowLimits | undefined;
   /** Whether this leader's entries had stalled at the last tick, and have not moved since. */
   #isStalled = false;
   /** Refusals share an error until the next tick, since making one costs more than a small command. */
@@ -238,6 +241,7 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     awaitsKeys: boolean,
   ): RaftError | "wait" | undefined {
     const isFirst = candidate === this.#first;
+    this.#limits = undefined;
     if (candidate.link === undefined) this.#queue.load.onArrived(candidate.costBytes);
     if (!candidate.overtakes) {
       if (this.heldCount > 0 && !isFirst) return "wait";
@@ -246,14 +250,42 @@ export class Admission<Command extends Candidate> implements QueueOwner<Command>
     if (!this.#leads()) return undefined;
     if (awaitsKeys) return this.#waitFor("keys");
     const heldBytes = this.#heldBytes() - (isFirst ? candidate.bytes : 0);
-    const verdict = this.#components.calls.memory.check(candidate.command, pendingBytes, heldBytes);
-    if (verdict !== undefined) return verdict === "wait" ? this.#waitFor("memory") : verdict;
-    const objection = this.#components.witnesses.keeper?.checkCommand(candidate.bytes);
-    return objection === "wait" ? this.#waitFor("witness") : objection;
+    const objection = this.#objection(candidate.command, pendingBytes, heldBytes);
+    return typeof objection === "string" ? this.#waitFor(objection) : objection;
   }
 
-  /** A command was appended at `index`. */
-  onAppended({ costBytes }: Command, index: number): void {
+  /**
+   * Whether a leader may append `command` right after one with the same options, in the same loop iteration. The
+   * limits of the window are calculated once for such a run, which they cut. If this returns false, `check` decides.
+   */
+  admitsNext(command: Uint8Array, timeoutMs: number, pendingBytes: number): boolean {
+    const { window, load } = this.#queue;
+    const costBytes = command.length + overheadBytes;
+    if (this.heldCount > 0 || this.#isStalled) return false;
+    if (this.#limits === undefined || !window.fits(costBytes, this.#limits)) {
+      this.#limits = window.limitsFor(timeoutMs, this.#components.clock);
+      if (!window.fits(costBytes, this.#limits)) return false;
+    }
+    if (this.#objection(command, pendingBytes, 0) !== undefined) return false;
+    load.onArrived(costBytes);
+    return true;
+  }
+
+  /** What the memory or a witness has against a leader's `command`: a refusal, or what it must wait for. */
+  #objection(
+    command: Uint8Array,
+    pendingBytes: number,
+    heldBytes: number,
+  ): RaftError | WaitReason | undefined {
+    const verdict = this.#components.calls.memory.check(command, pendingBytes, heldBytes);
+    if (verdict !== undefined) return verdict === "wait" ? "memory" : verdict;
+    const objection = this.#components.witnesses.keeper?.checkCommand(command.length);
+    return objection === "wait" ? "witness" : objection;
+  }
+
+  /** A command of `bytes` was appended at `index`. */
+  onAppended(bytes: number, index: number): void {
+    const costBytes = bytes + overheadBytes;
     const window = this.ensureWindow();
     const open = this.#open;
     if (open !== undefined && open.costBytes * batchCount < window.costBytes) {

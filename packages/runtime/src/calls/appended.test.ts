@@ -3,11 +3,12 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/suite/effort.ts";
 import { AppendedProposals } from "./appended.ts";
-import { Proposal } from "./proposal.ts";
+import { Command, Proposal } from "./proposal.ts";
 
 function proposalAt(index: number): Proposal {
   const ignore = (): void => {};
-  return Object.assign(new Proposal(new Uint8Array(0), ignore, ignore, 0, index), { index });
+  const command = new Command(new Uint8Array(0), ignore, ignore, undefined);
+  return Object.assign(new Proposal(command, {}, 0, index), { index });
 }
 
 test("AppendedProposals gives each command once, from either end, like a plain list", async () => {

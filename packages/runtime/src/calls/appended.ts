@@ -1,9 +1,9 @@
-import { assert, lastOf, type LogIndex, sliceOf } from "@quorate/core";
+import { assert, at, lastOf, type LogIndex, sliceOf } from "@quorate/core";
 import type { Proposal } from "./proposal.ts";
 
 /**
- * The commands that this replica has put into its log, in the order of the log. A command whose caller has
- * given up stays until its entry is applied or replaced, so there are no more than the log has entries.
+ * The proposals that this replica has put into its log, in the order of the log. One whose callers have
+ * given up stays until its entries are applied or replaced, so there are no more than the log has entries.
  */
 export class AppendedProposals {
   #proposals: Proposal[] = [];
@@ -13,7 +13,7 @@ export class AppendedProposals {
   push(proposal: Proposal): void {
     const last = this.#takenCount < this.#proposals.length ? lastOf(this.#proposals) : undefined;
     assert(
-      last === undefined || last.index < proposal.index,
+      last === undefined || last.endIndex <= proposal.index,
       "commands are kept in the order of the log",
     );
     this.#proposals.push(proposal);
@@ -30,7 +30,14 @@ export class AppendedProposals {
     this.#takenCount = 0;
   }
 
-  /** Removes and returns those up to `index`. */
+  /** Puts the proposals that `split` returns for each pending run right after it. */
+  splitRuns(split: (run: Proposal) => readonly Proposal[]): void {
+    const all = this.#proposals.slice(this.#takenCount);
+    this.#proposals = all.flatMap((one) => (one.commands.length > 1 ? [one, ...split(one)] : one));
+    this.#takenCount = 0;
+  }
+
+  /** Removes and returns those that begin up to `index`. One that goes on beyond it is returned, but stays. */
   takeUpTo(index: LogIndex): readonly Proposal[] {
     const all = this.#proposals;
     const from = this.#takenCount;
@@ -38,11 +45,12 @@ export class AppendedProposals {
     let end = from;
     while (end < all.length && (all[end]?.index ?? index) <= index) end++;
     if (end === from) return none;
+    const doneCount = at(all, end - 1).endIndex > index + 1 ? end - 1 : end;
     // Cutting only once half of the array is gone keeps the cost per command constant.
-    const isCut = 2 * end >= all.length;
-    if (isCut) this.#proposals = sliceOf(all, end);
-    this.#takenCount = isCut ? 0 : end;
-    return from === 0 && end === all.length ? all : sliceOf(all, from, end);
+    const isCut = 2 * doneCount >= all.length;
+    if (isCut) this.#proposals = sliceOf(all, doneCount);
+    this.#takenCount = isCut ? 0 : doneCount;
+    return from === 0 && doneCount === all.length ? all : sliceOf(all, from, end);
   }
 
   /** Removes and returns those from `index` on. */

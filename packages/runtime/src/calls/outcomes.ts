@@ -1,5 +1,4 @@
-import { RaftError } from "@quorate/core";
-import type { Applied } from "../api/replica.ts";
+import type { RaftError } from "@quorate/core";
 
 /** How many commands have ended in each way. */
 export interface Outcomes {
@@ -8,11 +7,11 @@ export interface Outcomes {
   unknown: number;
 }
 
-/** Counts a command that has ended with `result`. */
-export function tally(outcomes: Outcomes, result: Applied | RaftError): void {
-  if (!(result instanceof RaftError)) outcomes.applied++;
-  else if (result.outcome === "not-applied") outcomes.notApplied++;
-  else outcomes.unknown++;
+/** Counts `count` commands that have failed with `error`, or else were applied. */
+export function tally(outcomes: Outcomes, error: RaftError | undefined, count = 1): void {
+  if (error === undefined) outcomes.applied += count;
+  else if (error.outcome === "unknown") outcomes.unknown += count;
+  else outcomes.notApplied += count;
 }
 
 /** The codes that mean that another node, or the same one a little later, may accept the command. */

@@ -21,7 +21,7 @@ export function noteOwnResults(
 ): void {
   let offset = 0;
   for (const proposal of forwarded) {
-    if (proposal.onRepeat === undefined || proposal.ownResult !== undefined) continue;
+    if (!proposal.isRepeatable || proposal.ownResult !== undefined) continue;
     for (; proposal.ownResult === undefined; offset++) {
       if (offset === entries.length) return;
       const entry = at(entries, offset);

@@ -1,4 +1,6 @@
 import {
+  assert,
+  at,
   type EntryId,
   isDiskFull,
   type LogIndex,
@@ -15,22 +17,22 @@ import type { Link } from "../queues/lanes.ts";
 import type { Flight } from "../queues/in-flight.ts";
 import type { SharedDeadline } from "../time/shared-deadline.ts";
 import type { RequestId } from "./request-table.ts";
-import type { Applied } from "../api/replica.ts";
+import type { AbortSignalLike, Applied } from "../api/replica.ts";
 import type { CoreView } from "../api/core.ts";
 
 /** Receives the outcome of a command. Called once. */
 export type Reply = (result: Applied | RaftError) => void;
 
 /**
- * The state of a command.
+ * The state of a proposal.
  *
  *     waiting ──propose──► proposed ──applied──► settled
  *        ▲ └────send────► forwarded ──result──►
  *        └────refused─────────┘
  *
  * If it is given up while `waiting`, nothing has happened. Once it was proposed or forwarded, giving up
- * leaves its outcome unknown. It goes back to `waiting` if it is known to have been refused, or if it has
- * `onRepeat` and its attempt is lost.
+ * leaves its outcome unknown. It goes back to `waiting` if it is known to have been refused, or if it is
+ * repeatable and its attempt is lost.
  */
 export type Place = { readonly kind: "waiting" } | HandedOver | { readonly kind: "settled" };
 
@@ -50,24 +52,59 @@ export const waiting: Place = { kind: "waiting" };
 /** The place of a proposal whose outcome has been reported. */
 export const settled: Place = { kind: "settled" };
 
-/** An accepted command whose outcome is not known yet. */
-export class Proposal implements Candidate {
-  command: Uint8Array;
-  /** The length of the command, whose buffer may be freed once another leader has cut it from the log. */
+/**
+ * One command of a proposal, and its caller. This is a class, since V8 may decide after one burst that the objects
+ * of a literal live long. It then allocates them as old ones, and each keeps its caller alive until a full collection.
+ */
+export class Command {
+  data: Uint8Array;
+  /** The length of `data`, whose buffer may be freed once another leader has cut it from the log. */
   readonly bytes: number;
-  /**
-   * Reports that the command was applied. Either `resolve` or `reject` is called, and only once.
-   */
+  /** Reports that the command was applied. Either `resolve` or `reject` is called, and only once. */
   readonly resolve: (applied: Applied) => void;
   readonly reject: (error: RaftError) => void;
+  /** See `ProposalOptions`. */
+  readonly onRepeat: ((loss: RaftError) => void) | undefined;
+
+  constructor(
+    data: Uint8Array,
+    resolve: Command["resolve"],
+    reject: Command["reject"],
+    onRepeat: Command["onRepeat"],
+  ) {
+    this.data = data;
+    this.bytes = data.length;
+    this.resolve = resolve;
+    this.reject = reject;
+    this.onRepeat = onRepeat;
+  }
+}
+
+/** The options that all commands of a proposal have in common. See `ProposalOptions`. */
+export interface SharedOptions {
+  readonly signal?: AbortSignalLike | undefined;
+  readonly overtakes?: boolean;
+  readonly ifTerm?: Term | undefined;
+}
+
+/**
+ * A *run* of accepted commands whose outcomes are not known yet. They have the same origin, options and deadline,
+ * so they are decided on, accounted for and settled together. Only a proposal in the log has more than one
+ * command, and it is split before any of them can have another fate than the rest.
+ */
+export class Proposal implements Candidate {
+  /** The commands that have not settled, in the order of their calls. */
+  readonly commands: Command[];
+  /** Their total length. */
+  bytes: number;
   readonly origin: NodeId;
-  readonly sequence: number;
-  /** See `ProposalOptions`. */
-  overtakes = false;
-  /** See `ProposalOptions`. */
-  onRepeat: ((loss: RaftError) => void) | undefined = undefined;
-  /** See `ProposalOptions`. */
-  ifTerm: Term | undefined = undefined;
+  /** Numbers the first of them among the commands of the replica. The others have the next numbers. */
+  sequence: number;
+  readonly signal: AbortSignalLike | undefined;
+  readonly overtakes: boolean;
+  readonly ifTerm: Term | undefined;
+  /** Whether the commands have `onRepeat`, and so are repeated after a lost attempt. */
+  readonly isRepeatable: boolean;
   /** Whether it has been handed over before, and was refused or lost. */
   hasComeBack = false;
   /** Whether an earlier attempt, which was lost, may have taken effect. */
@@ -77,26 +114,77 @@ export class Proposal implements Candidate {
   deadline: SharedDeadline<Proposal> | undefined = undefined;
   place: Place = waiting;
   link: Link<this> | undefined = undefined;
-  /** The index of its entry, once it is proposed. */
+  /** The index of the first command's entry, once it is proposed. The others have the next indexes. */
   index: LogIndex = none;
   /** Why it was last refused, for the error if time runs out. */
   lastRefusal: RaftError | undefined = undefined;
-  /** Stops listening to the caller's signal. */
+  /** Stops listening to the callers' signal. */
   unlisten: (() => void) | undefined = undefined;
 
-  constructor(
-    command: Uint8Array,
-    resolve: Proposal["resolve"],
-    reject: Proposal["reject"],
-    origin: NodeId,
-    sequence: number,
-  ) {
-    this.command = command;
-    this.bytes = command.length;
-    this.resolve = resolve;
-    this.reject = reject;
+  constructor(first: Command, options: SharedOptions, origin: NodeId, sequence: number) {
+    this.commands = [first];
+    this.bytes = first.bytes;
     this.origin = origin;
     this.sequence = sequence;
+    this.signal = options.signal;
+    this.overtakes = options.overtakes ?? false;
+    this.ifTerm = options.ifTerm;
+    this.isRepeatable = first.onRepeat !== undefined;
+  }
+
+  /** The data of its only command. */
+  get command(): Uint8Array {
+    return this.only.data;
+  }
+
+  /** Its only command. */
+  get only(): Command {
+    assert(this.commands.length === 1, "a run is split before its commands are handled one by one");
+    return at(this.commands, 0);
+  }
+
+  /** The index after its last entry, once it is proposed. */
+  get endIndex(): LogIndex {
+    return this.index + this.commands.length;
+  }
+
+  /** Whether `command` would be decided on as this proposal was, except for its content and its time. */
+  isLike(command: Command, options: SharedOptions, origin: NodeId): boolean {
+    return (
+      origin === this.origin &&
+      options.signal === this.signal &&
+      options.ifTerm === this.ifTerm &&
+      (options.overtakes ?? false) === this.overtakes &&
+      (command.onRepeat !== undefined) === this.isRepeatable
+    );
+  }
+
+  /** Adds the command whose entry follows those of the others. */
+  add(command: Command): void {
+    this.commands.push(command);
+    this.bytes += command.bytes;
+  }
+
+  /** Removes and returns the first `count` commands. */
+  takeFirst(count: number): readonly Command[] {
+    const taken = this.commands.splice(0, count);
+    for (const { bytes } of taken) this.bytes -= bytes;
+    this.index += count;
+    this.sequence += count;
+    return taken;
+  }
+
+  /** Keeps only the first command, and returns a proposal in the same place for each of the others. */
+  split(): readonly Proposal[] {
+    return this.commands.splice(1).map((command, offset) => {
+      this.bytes -= command.bytes;
+      const single = new Proposal(command, this, this.origin, this.sequence + 1 + offset);
+      single.place = this.place;
+      single.index = this.index + 1 + offset;
+      single.deadline = this.deadline;
+      this.deadline?.add(single);
+      return single;
+    });
   }
 
   /** Whether another node forwarded it here. Such a command never waits for a leader. */

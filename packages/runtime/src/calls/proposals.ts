@@ -13,10 +13,11 @@ import { Admission } from "../admission/admission.ts";
 import type { Timer } from "../api/ports.ts";
 import {
   abortOf,
+  Command,
   expiryOf,
   type Place,
   Proposal,
-  type Reply,
+  type SharedOptions,
   supersededBy,
   settled,
   sizeHint,
@@ -26,7 +27,7 @@ import { losses, type Outcomes, retryable, tally } from "./outcomes.ts";
 import { noteOwnResults } from "./own-results.ts";
 import { WaitingProposals } from "./waiting.ts";
 import type { ProposalMonitor } from "./proposal-monitor.ts";
-import type { AbortSignalLike, Applied } from "../api/replica.ts";
+import type { Applied } from "../api/replica.ts";
 import { SharedDeadline } from "../time/shared-deadline.ts";
 import { retrying, routinely } from "../time/routine.ts";
 import type { CoreOf } from "../api/core.ts";
@@ -49,7 +50,14 @@ type UsedComponents = ComponentsWith<
   CoreOf<"calls">
 >;
 
-/** The commands that were accepted and have not settled. */
+/**
+ * The commands that were accepted and have not settled.
+ *
+ * A command that a leader appends begins a *run*, which the next commands of the same loop iteration join. What
+ * depends only on the state of the replica is decided once for the run. What depends on a command's content is
+ * still checked for each. The first command that cannot simply be appended ends the run, and begins a proposal
+ * of its own.
+ */
 export class Proposals {
   /** The outcomes of the commands of this replica's own users. A repeated one has one for each attempt. */
   readonly outcomes: Outcomes = { applied: 0, notApplied: 0, unknown: 0 };
@@ -70,6 +78,8 @@ export class Proposals {
   readonly #copies: CommandCopies;
   /** The deadline of the latest command. */
   #deadline: SharedDeadline<Proposal> | undefined;
+  /** The proposal that the next command may join. */
+  #run: Proposal | undefined;
   #retry: Timer | undefined;
   readonly #onExpired = (proposal: Proposal): void => {
     if (proposal.place === settled) return;
@@ -103,41 +113,45 @@ export class Proposals {
     return this.#forwarded.size > 0;
   }
 
-  /** Accepts a command from a user of this replica. Without a leader, it waits for one. */
+  /**
+   * Accepts a command. That of a user of this replica waits for a leader. One that `origin` has forwarded is
+   * refused unless this replica leads.
+   */
   submit(
-    command: Uint8Array | string,
+    given: Uint8Array | string,
     timeoutMs: number,
     options: ProposalOptions,
-    resolve: Proposal["resolve"],
-    reject: Proposal["reject"],
+    resolve: Command["resolve"],
+    reject: Command["reject"],
+    origin: NodeId = none,
   ): void {
-    const { signal, overtakes = false, isInternal = false } = options;
-    const bytes = bytesOf("a command", command);
-    const own = bytes instanceof RaftError ? bytes : this.#keep(bytes, overtakes, isInternal);
-    const proposal = this.#accept(own, timeoutMs, resolve, reject, none);
-    if (proposal === undefined) return;
-    proposal.overtakes = overtakes;
-    proposal.onRepeat = options[onRepeat];
-    proposal.ifTerm = options.ifTerm;
-    if (signal === undefined || this.#listen(proposal, signal)) this.#handOver(proposal);
-  }
-
-  /** Accepts a command that another node forwarded here because this one leads; refuses it if it does not. */
-  submitRemote(from: NodeId, command: Uint8Array, timeoutMs: number, reply: Reply): void {
-    const own = this.#keep(command, false, false);
-    const proposal = this.#accept(own, timeoutMs, reply, reply, from);
-    if (proposal !== undefined) this.#handOver(proposal);
+    const bytes = bytesOf("a command", given);
+    const data = bytes instanceof RaftError ? bytes : this.#keep(bytes, options);
+    if (data instanceof RaftError) {
+      if (origin === none) tally(this.outcomes, data);
+      return reject(data);
+    }
+    const command = new Command(data, resolve, reject, options[onRepeat]);
+    this.#count++;
+    this.#bytes += command.bytes;
+    this.#sequence++;
+    const run = this.#run;
+    const isLike = run?.isLike(command, options, origin) === true;
+    if (isLike && run.deadline?.covers(timeoutMs) === true && this.#join(run, command)) return;
+    const proposal = this.#begin(command, timeoutMs, options, origin);
+    if (this.#listen(proposal)) this.#handOver(proposal);
+    if (proposal.place === this.#inLog) this.#run = proposal;
   }
 
   /**
-   * Starts the timeout that the latest commands share. Call this at the end of a loop iteration that woke the
+   * Ends the run, and starts the timeout that the latest commands share. Call this at the end of a loop iteration that woke the
    * core.
    */
   startDeadline(): void {
     assert(this.#forwarded.size <= this.#count, "a forwarded command is pending");
     assert(this.#count > 0 || this.#bytes === 0, "only pending commands count as bytes");
     this.#deadline?.start(this.#components.clock);
-    this.#deadline = undefined;
+    this.#deadline = this.#run = undefined;
     this.admission.endBatch();
   }
 
@@ -160,16 +174,27 @@ export class Proposals {
   /** Successive `entries` were applied: settles the commands that were proposed at their indexes. */
   onEntriesApplied(entries: readonly Entry[], results: readonly (Uint8Array | undefined)[]): void {
     const firstIndex = at(entries, 0).index;
-    const due = this.#proposed.takeUpTo(firstIndex + entries.length - 1);
-    for (let place = 0; place < due.length; place++) {
-      const proposal = due[place];
-      if (proposal?.place.kind !== "proposed") continue;
-      const entry = at(entries, proposal.index - firstIndex);
-      const result = results[proposal.index - firstIndex];
-      // The index alone proves nothing: another leader may have put its own entry there (§5.3).
-      if (proposal.place.term === entry.term && result !== undefined) {
-        this.settle(proposal, { index: entry.index, result: apartFrom(entry, result) });
-      } else this.lose(proposal, supersededBy(entry, proposal.place.term));
+    const lastIndex = firstIndex + entries.length - 1;
+    this.#waiting.followTerm();
+    for (const proposal of this.#proposed.takeUpTo(lastIndex)) {
+      if (proposal.place.kind !== "proposed") continue;
+      const start = proposal.index - firstIndex;
+      const count = Math.min(proposal.commands.length, entries.length - start);
+      const entry = at(entries, start + count - 1);
+      // The index alone proves nothing: another leader may have put its own entry there (§5.3). If the last
+      // entry is of the proposal's term, so are those before it.
+      if (proposal.place.term === entry.term && results[start] !== undefined) {
+        let offset = start;
+        for (const { resolve } of this.#take(proposal, count, undefined)) {
+          const own = at(entries, offset);
+          const result = results[offset++];
+          assert(result !== undefined, "the entries of a run are commands");
+          resolve({ index: own.index, result: apartFrom(own, result) });
+        }
+      } else {
+        assert(proposal.commands.length === 1, "I12: a run is split before any of it is replaced");
+        this.lose(proposal, supersededBy(entry, proposal.place.term));
+      }
     }
     if (!this.awaitsAnswer) return;
     noteOwnResults(
@@ -185,6 +210,7 @@ export class Proposals {
    * unknown.
    */
   onRestored(index: LogIndex): void {
+    this.#waiting.followTerm();
     for (const proposal of this.#proposed.takeUpTo(index)) {
       const message = `a snapshot replaced index ${proposal.index}, so what was there is not known`;
       this.lose(proposal, new RaftError("leadership_lost", message));
@@ -238,37 +264,45 @@ export class Proposals {
     for (const one of [...this.#forwarded.values()]) this.settle(one, one.ownResult ?? pending);
   }
 
-  #accept(
-    own: Uint8Array | RaftError,
-    timeoutMs: number,
-    resolve: Proposal["resolve"],
-    reject: Proposal["reject"],
-    origin: NodeId,
-  ): Proposal | undefined {
-    if (own instanceof RaftError) {
-      if (origin === none) tally(this.outcomes, own);
-      reject(own);
-      return undefined;
-    }
-    const proposal = new Proposal(own, resolve, reject, origin, ++this.#sequence);
-    if (this.#deadline?.join(proposal, timeoutMs) !== true) {
+  /** Gives each command in the log a proposal of its own, since a new term may keep some and lose others. */
+  splitRuns(): void {
+    this.#run = undefined;
+    this.#proposed.splitRuns((run) => run.split().filter((single) => this.#listen(single)));
+  }
+
+  /** Returns a new proposal for `command`. */
+  #begin(command: Command, timeoutMs: number, options: SharedOptions, origin: NodeId): Proposal {
+    const proposal = new Proposal(command, options, origin, this.#sequence);
+    this.#run = undefined;
+    if (this.#deadline?.covers(timeoutMs) === true) this.#deadline.add(proposal);
+    else {
       this.startDeadline();
-      this.#deadline = new SharedDeadline(
-        this.#components.peers.deadlines,
-        timeoutMs,
-        this.#onExpired,
-        proposal,
-      );
+      const { deadlines } = this.#components.peers;
+      this.#deadline = new SharedDeadline(deadlines, timeoutMs, this.#onExpired, proposal);
     }
     proposal.deadline = this.#deadline;
-    this.#count++;
-    this.#bytes += own.length;
     this.monitor?.accepted(proposal);
     return proposal;
   }
 
-  /** Lets `signal` abort `proposal`. If that is not possible, settles it and returns false. */
-  #listen(proposal: Proposal, signal: AbortSignalLike): boolean {
+  /** Appends `command` as the next one of `run`. Returns false, and appends nothing, if anything objects. */
+  #join(run: Proposal, command: Command): boolean {
+    const { node, gate, keys } = this.#components;
+    const { data } = command;
+    // Other events may have come since the run began. Without a new term or entry, its decisions still hold.
+    if (run.place !== this.#inLog || node.term !== this.#inLog.term) return false;
+    if (run.endIndex !== node.lastIndex + 1) return false;
+    if (gate?.check(data) !== undefined || keys.check(data) !== undefined) return false;
+    if (!this.admission.admitsNext(data, run.timeoutMs, this.#bytes)) return false;
+    if (this.#append(data) instanceof RaftError) return false;
+    run.add(command);
+    return true;
+  }
+
+  /** Lets the signal of `proposal`, if any, abort it. If that is not possible, settles it and returns false. */
+  #listen(proposal: Proposal): boolean {
+    const { signal } = proposal;
+    if (signal === undefined) return true;
     const unlisten = listen(signal, () =>
       this.#components.loop.resume(() => this.settle(proposal, abortOf(proposal, signal.reason))),
     );
@@ -281,15 +315,15 @@ export class Proposals {
   }
 
   /** Returns the bytes to keep for `command`, or the reason why it is not accepted. */
-  #keep(command: Uint8Array, overtakes: boolean, isImmutable: boolean): Uint8Array | RaftError {
+  #keep(command: Uint8Array, options: ProposalOptions): Uint8Array | RaftError {
     const { loop, sessions, gate } = this.#components;
-    // Every new command passes here, and needs ticks even if it is refused.
-    loop.resumeTicks();
+    // Every new command needs ticks even if it is refused.
+    if (this.#run === undefined) loop.resumeTicks();
     const refusal = sessions.refusalOf(command);
     if (refusal !== undefined) return gate?.ownRefusalOf(command) ?? refusal;
     return (
-      this.admission.refusalOfNew(command.length, overtakes, this) ??
-      this.#copies.keep(command, isImmutable, this.admission.heldCount > 0)
+      this.admission.refusalOfNew(command.length, options.overtakes === true, this) ??
+      this.#copies.keep(command, options.isInternal === true, this.admission.heldCount > 0)
     );
   }
 
@@ -297,10 +331,10 @@ export class Proposals {
   lose(proposal: Proposal, loss: RaftError): void {
     if (proposal.place === settled) return;
     if (proposal.ownResult !== undefined) return this.settle(proposal, proposal.ownResult);
-    if (proposal.onRepeat === undefined) return this.settle(proposal, loss);
+    if (!proposal.isRepeatable) return this.settle(proposal, loss);
     proposal.mayHaveApplied ||= loss.outcome === "unknown";
     tally(this.outcomes, loss);
-    proposal.onRepeat(loss);
+    proposal.only.onRepeat?.(loss);
     this.#takeBack(proposal);
   }
 
@@ -353,28 +387,39 @@ export class Proposals {
   }
 
   #propose(proposal: Proposal): void {
-    const { node, keys } = this.#components;
+    const { keys } = this.#components;
     if (!this.#components.leadership.own.isTransferring) {
       // This comes before admission, so that a refused key does not count as load.
       const objection = keys.check(proposal.command);
       if (objection instanceof RaftError) return this.settle(proposal, objection);
       if (!this.#mayPass(proposal, objection === "wait")) return;
       if (this.admission.heldCount > 0) {
-        proposal.command = this.#copies.forNextEntry(proposal.command);
+        proposal.only.data = this.#copies.forNextEntry(proposal.command);
       }
     }
+    const index = this.#append(proposal.command);
+    if (!(index instanceof RaftError)) return this.#onAppended(proposal, index);
+    if (index.code !== "transferring" || proposal.remote) return this.settle(proposal, index);
+    // The command waits for the next leader, which is this node again if the transfer fails.
+    proposal.lastRefusal = index;
+    this.#wait(proposal);
+  }
+
+  /** Appends a command that was admitted. Returns its index, or the core's refusal. */
+  #append(data: Uint8Array): LogIndex | RaftError {
+    const { node, keys } = this.#components;
     let index: LogIndex;
     try {
-      index = node.propose(proposal.command);
+      index = node.propose(data);
     } catch (error) {
-      if (!(error instanceof RaftError)) throw error;
-      if (error.code !== "transferring" || proposal.remote) return this.settle(proposal, error);
-      // The command waits for the next leader, which is this node again if the transfer fails.
-      proposal.lastRefusal = error;
-      return this.#wait(proposal);
+      if (error instanceof RaftError) return error;
+      throw error;
     }
-    keys.onAppended(proposal.command, index);
-    this.#onAppended(proposal, index);
+    keys.onAppended(data, index);
+    this.#copies.onAppended(data, index);
+    this.appendedBytes += data.length;
+    this.admission.onAppended(data.length, index);
+    return index;
   }
 
   #onAppended(proposal: Proposal, index: LogIndex): void {
@@ -384,13 +429,10 @@ export class Proposals {
     // that.
     const lost = this.#inLog.term === term ? undefined : this.#proposed.takeFrom(index);
     if (lost !== undefined) this.#inLog = { kind: "proposed", term };
-    this.#copies.onAppended(proposal.command, index);
     this.#leave(proposal);
     proposal.place = this.#inLog;
     proposal.index = index;
     this.#proposed.push(proposal);
-    this.appendedBytes += proposal.bytes;
-    this.admission.onAppended(proposal, index);
     this.monitor?.proposed(proposal, index);
     this.#components.loop.wake();
     if (lost === undefined) return;
@@ -453,33 +495,45 @@ export class Proposals {
   #checkCounts(): void {
     const queued = [...this.#waiting.all(), ...this.admission.held()];
     const all = [...queued, ...this.#proposed.pending(), ...this.#forwarded.values()];
+    const count = all.reduce((sum, { commands }) => sum + commands.length, 0);
     const bytes = all.reduce((sum, proposal) => sum + proposal.bytes, 0);
     assert(
       queued.every(({ place }) => place === waiting),
       "a queue holds only commands that wait",
     );
     assert(new Set(all).size === all.length, "a command is in one place");
-    assert(
-      all.length === this.#count && bytes === this.#bytes,
-      "each pending command is in a table",
-    );
+    assert(count === this.#count && bytes === this.#bytes, "each pending command is in a table");
   }
 
-  /** Ends `proposal` with `result`, unless it has ended. */
+  /** Ends `proposal`, unless it has ended: all its commands with an error, or its only one with a result. */
   settle(proposal: Proposal, result: Applied | RaftError): void {
-    if (proposal.place.kind === "settled") return;
-    this.#leave(proposal);
-    proposal.place = settled;
-    this.#count--;
-    this.#bytes -= proposal.bytes;
-    proposal.deadline?.leave();
-    const isError = result instanceof RaftError;
-    this.monitor?.settled(proposal, !isError);
-    proposal.unlisten?.();
-    if (!proposal.remote) tally(this.outcomes, result);
-    if (isError) return proposal.reject(result);
-    this.#waiting.onApplied(proposal);
-    proposal.resolve(result);
+    if (proposal.place === settled) return;
+    if (result instanceof RaftError) {
+      const failed = this.#take(proposal, proposal.commands.length, result);
+      for (const { reject } of failed) reject(result);
+    } else {
+      const { resolve } = proposal.only;
+      this.#take(proposal, 1, undefined);
+      resolve(result);
+    }
+  }
+
+  /** Removes the first `count` commands of `proposal`, which have failed with `error`, or else were applied. */
+  #take(proposal: Proposal, count: number, error: RaftError | undefined): readonly Command[] {
+    const { bytes } = proposal;
+    if (error === undefined) this.#waiting.onApplied(proposal);
+    if (count === proposal.commands.length) {
+      this.#leave(proposal);
+      proposal.place = settled;
+      proposal.deadline?.leave();
+      proposal.unlisten?.();
+    }
+    const taken = proposal.takeFirst(count);
+    this.#count -= count;
+    this.#bytes -= bytes - proposal.bytes;
+    this.monitor?.settled(proposal, error === undefined);
+    if (!proposal.remote) tally(this.outcomes, error, count);
+    return taken;
   }
 
   /** Removes a proposal from the table for its current state. */

@@ -62,9 +62,14 @@ export class WaitingProposals {
     if (this.#proposals.size > 0) this.#proposals.delete(proposal);
   }
 
+  /** Takes note of a new term, if there is one. */
+  followTerm(): void {
+    if (this.#components.node.term !== this.#term) this.#onNewTerm();
+  }
+
   /** Whether `proposal` must wait for an earlier command. */
   isBehind({ hasPlace }: Proposal): boolean {
-    if (this.#components.node.term !== this.#term) this.#onNewTerm();
+    this.followTerm();
     return hasPlace && (this.#awaitsReturns || (this.#isBlocked && this.#proposals.size > 0));
   }
 
@@ -80,6 +85,7 @@ export class WaitingProposals {
     this.#awaitsReturns = true;
   }
 
+  /** The first command of `proposal` was applied. Those that follow it in a run cannot have passed any other. */
   onApplied({ hasPlace, sequence }: Proposal): void {
     if (hasPlace && sequence > this.#appliedSequence) this.#appliedSequence = sequence;
   }
@@ -110,10 +116,11 @@ export class WaitingProposals {
   #onNewTerm(): void {
     assert(this.#components.node.term > this.#term, "I6: the term never goes back");
     this.#term = this.#components.node.term;
+    this.#components.calls.proposals.splitRuns();
     for (const proposal of this.#proposed.pending()) {
       if (!this.#isRepeatableFromEarlierTerm(proposal)) continue;
       // The log may free the buffer of an entry that the next leader cuts off, so a repeat needs a copy.
-      proposal.command = new Uint8Array(proposal.command);
+      proposal.only.data = new Uint8Array(proposal.command);
       this.restartSilence();
     }
     this.#awaitsReturns = true;
@@ -143,7 +150,7 @@ export class WaitingProposals {
     this.#awaitsReturns = false;
   }
 
-  #isRepeatableFromEarlierTerm({ onRepeat, place }: Proposal): boolean {
-    return onRepeat !== undefined && "term" in place && place.term < this.#term;
+  #isRepeatableFromEarlierTerm({ isRepeatable, place }: Proposal): boolean {
+    return isRepeatable && "term" in place && place.term < this.#term;
   }
 }

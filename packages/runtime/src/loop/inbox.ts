@@ -27,6 +27,7 @@ import {
 import { methods } from "../calls/calls.ts";
 import { refusalOfTerm } from "../calls/peer-requests.ts";
 import type { Reply } from "../calls/proposal.ts";
+import { noOptions } from "../options/call.ts";
 import { isBacklogFull } from "../admission/follower-backlog.ts";
 import type { TickSchedule } from "../time/idle.ts";
 import type { Components } from "./components.ts";
@@ -263,7 +264,7 @@ export class Inbox {
     };
     const refusal =
       refusalOfTerm(term, this.#components.node.term) ?? this.#components.witnesses.own?.refusal();
-    if (refusal === undefined) proposals.submitRemote(from, command, timeoutMs, reply);
+    if (refusal === undefined) proposals.submit(command, timeoutMs, noOptions, reply, reply, from);
     else reply(refusal);
   }
 

@@ -13,15 +13,13 @@ import type { ReplicaStatus } from "../api/status.ts";
 import { flightRecordOf } from "../flight/recorded-node.ts";
 import { transferLeadership } from "../leadership/calls.ts";
 import { membersCallsOf } from "../members/calls.ts";
-import type { ProposalOptions } from "../options/call.ts";
+import { noOptions, type ProposalOptions } from "../options/call.ts";
 import { Scope } from "../time/scope.ts";
 import { lacksState } from "../witness/options.ts";
 import type { ReplicaLoop } from "./loop.ts";
 import type { Components } from "./components.ts";
 import { isOver, refusalIn } from "./state.ts";
 import { setInner, type InnerReplica } from "../inner/replica.ts";
-
-const noOptions: ProposalOptions = {};
 
 /** The object that users hold. It passes each call to the loop, or to the module that carries it out. */
 export class RunningReplica implements Replica<unknown, unknown> {

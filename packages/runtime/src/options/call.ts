@@ -25,6 +25,9 @@ export interface ProposalOptions extends CallOptions, TermOption {
   readonly [onRepeat]?: ((loss: RaftError) => void) | undefined;
 }
 
+/** The options of a call that has none. They need no check. */
+export const noOptions: ProposalOptions = {};
+
 /** The timeout of a call if neither the call nor an option gives one, in milliseconds. */
 export const defaultCallTimeoutMs = 5000;
 
@@ -36,6 +39,7 @@ export const callTimeoutMsMax = 0x7fff_ffff;
  * undefined if the options are valid and their signal has not aborted.
  */
 export function checkCallOptions(options: CallOptions & TermOption): RaftError | undefined {
+  if (options === noOptions) return undefined;
   if (typeof options !== "object" || options === null) {
     return invalid(`options must be an object, such as { timeoutMs: 5000 }: got ${shown(options)}`);
   }

@@ -103,6 +103,17 @@ export function burstCountOf(model: LatencyModel): number {
  */
 type Phase = "initial" | "steady" | "congested";
 
+/** What may be in flight. */
+export interface WindowLimits {
+  /** While fewer bytes than this are in flight, a command of any size may follow. */
+  readonly openBytes: number;
+  /** Beyond that, a command must fit into this many bytes together with the others. */
+  readonly bytesMax: number;
+  readonly countMax: number;
+}
+
+const oneCommand: WindowLimits = { openBytes: Infinity, bytesMax: Infinity, countMax: 1 };
+
 /** How one window differs from another. */
 export interface CommandWindowOptions {
   /** The target delay under overload, in milliseconds. */
@@ -166,16 +177,31 @@ export class CommandWindow extends InFlight {
 
   /** Whether a command of `costBytes` may be admitted, whose caller waits for another `leftMs`. */
   admits(costBytes: number, leftMs: number, clock: Pick<Clock, "now">): boolean {
-    const { count } = this;
-    if (count === 0 || this.#isProbing) return count === 0;
-    const { baseLatencyMs } = this;
+    return this.count === 0 || this.fits(costBytes, this.limitsFor(leftMs, clock));
+  }
+
+  /** Whether `limits` allow another command, of `costBytes`. */
+  fits(costBytes: number, { openBytes, bytesMax, countMax }: WindowLimits): boolean {
+    const fitsBytes = this.costBytes < openBytes || this.costBytes + costBytes <= bytesMax;
+    return fitsBytes && this.count + 1 <= countMax;
+  }
+
+  /**
+   * The limits for commands whose callers wait for another `leftMs`. They stay valid while such commands enter,
+   * until time passes or any command leaves.
+   */
+  limitsFor(leftMs: number, clock: Pick<Clock, "now">): WindowLimits {
+    const { count, baseLatencyMs } = this;
+    if (count === 0 || this.#isProbing) return oneCommand;
     const spareMs = this.#spareMs(leftMs, baseLatencyMs);
     // A second command keeps the group busy while the first is answered, so only its deadline counts.
     const queueMs = count === 1 ? Infinity : this.#queueMs(baseLatencyMs);
-    return (
-      this.#fitsBytes(costBytes, Math.min(queueMs, spareMs), leftMs, clock) &&
-      this.#fitsApply(queueMs, spareMs, baseLatencyMs, clock)
-    );
+    const countMax = this.#applyCountMax(queueMs, spareMs, baseLatencyMs, clock);
+    return {
+      openBytes: this.#openBytes(leftMs, clock),
+      bytesMax: this.#bytesMax(Math.min(queueMs, spareMs), leftMs),
+      countMax: count === 1 ? Math.min(2, countMax) : countMax,
+    };
   }
 
   /**
@@ -198,43 +224,32 @@ export class CommandWindow extends InFlight {
     return this.#estimator.hasSeenQueue ? "steady" : "initial";
   }
 
-  /** Whether links and disks take another `costBytes` within `queueMs`. */
-  #fitsBytes(
-    costBytes: number,
-    queueMs: number,
-    leftMs: number,
-    clock: Pick<Clock, "now">,
-  ): boolean {
-    if (this.#isBelowMinimum()) return true;
+  /** The bytes that links and disks take within `queueMs`. */
+  #bytesMax(queueMs: number, leftMs: number): number {
     const { model } = this.#estimator;
-    const bytes = this.costBytes + costBytes;
-    const fitsModel = bytes <= model.amountWithin(queueMs);
-    switch (this.#phase()) {
-      case "initial":
-        return fitsModel || this.#fitsInitial(leftMs, clock) || this.#givesFit(bytes, leftMs);
-      case "steady":
-        return fitsModel || this.#givesFit(bytes, leftMs);
-      case "congested": {
-        const fitsThroughput = bytes <= model.peakThroughput * overloadedShare * leftMs;
-        const isSample = this.#givesFit(bytes, leftMs) || this.#givesFitAsPair(leftMs);
-        return (fitsModel && fitsThroughput) || isSample;
-      }
-    }
+    const modelBytes = model.amountWithin(queueMs);
+    const sampleBytes = this.#bytesForFit(leftMs);
+    if (this.#phase() !== "congested") return Math.max(modelBytes, sampleBytes);
+    if (this.#givesFitAsPair(leftMs)) return Infinity;
+    const reachedBytes = model.peakThroughput * overloadedShare * leftMs;
+    return Math.max(Math.min(modelBytes, reachedBytes), sampleBytes);
   }
 
-  /** Whether so few bytes are in flight that no phase limits them. */
-  #isBelowMinimum(): boolean {
-    const { costBytes } = this;
-    if (costBytes < negligibleBytes) return true;
-    return costBytes < this.#largerInitialBytes && this.#isCapacityUnknown();
+  /** See `WindowLimits`. */
+  #openBytes(leftMs: number, clock: Pick<Clock, "now">): number {
+    const isInitial = this.#phase() === "initial" && this.#trustsInitial(leftMs, clock);
+    return Math.max(
+      negligibleBytes,
+      isInitial ? this.#initialShareBytes() : 0,
+      this.#isCapacityUnknown() ? this.#largerInitialBytes : 0,
+    );
   }
 
   /**
    * The initial window is a guess. It stops applying once the bytes are known to have a cost, and commands
    * already queue for half as long as one with `leftMs` may.
    */
-  #fitsInitial(leftMs: number, clock: Pick<Clock, "now">): boolean {
-    if (!this.isWithinInitialWindow) return false;
+  #trustsInitial(leftMs: number, clock: Pick<Clock, "now">): boolean {
     const { model, latencyMs } = this.#estimator;
     if (!model.isSteep) return true;
     const longestBaseMs = baseLatencySpread * this.baseLatencyMs;
@@ -246,10 +261,10 @@ export class CommandWindow extends InFlight {
    * Samples of one size cannot show how much of their latency is the base latency. So until the model has a
    * fit, twice that size may be in flight, unless the group is overloaded.
    */
-  #givesFit(bytes: number, leftMs: number): boolean {
+  #bytesForFit(leftMs: number): number {
     const { model, latestMs } = this.#estimator;
-    if (model.hasFit || this.#load === "overloaded" || model.referenceMs === 0) return false;
-    return bytes <= 2 * model.largestAmount && leftMs > 4 * latestMs;
+    if (model.hasFit || this.#load === "overloaded" || model.referenceMs === 0) return 0;
+    return leftMs > 4 * latestMs ? 2 * model.largestAmount : 0;
   }
 
   /** One command at a time would never give the model a fit, so even a congested window admits a second one. */
@@ -266,7 +281,11 @@ export class CommandWindow extends InFlight {
 
   /** Whether the bytes in flight are below this window's share of the initial window. */
   get isWithinInitialWindow(): boolean {
-    return this.costBytes * (this.#options.path?.userCount ?? 1) < initialBytes;
+    return this.costBytes < this.#initialShareBytes();
+  }
+
+  #initialShareBytes(): number {
+    return initialBytes / (this.#options.path?.userCount ?? 1);
   }
 
   /**
@@ -291,26 +310,27 @@ export class CommandWindow extends InFlight {
 
   // The limit in commands.
 
-  /** Whether the state machine takes another command in time. Only a leader has this limit. */
-  #fitsApply(
+  /** How many commands the state machine takes in time. Only a leader has this limit. */
+  #applyCountMax(
     queueMs: number,
     spareMs: number,
     baseLatencyMs: number,
     clock: Pick<Clock, "now">,
-  ): boolean {
+  ): number {
     const { apply } = this.#options;
-    if (apply === undefined) return true;
+    if (apply === undefined) return Infinity;
     const { model, workShare } = apply;
-    const { count } = this;
     // If the measured cost of a command may be mere jitter, only a larger call of `apply` can show that. So a
     // short timeout must not keep the calls small.
     const mayBeJitter = model.hasFit && !model.isSteep && this.#load !== "overloaded";
     const workMs = mayBeJitter
       ? Math.max(spareMs, baseLatencyFactor * baseLatencyMs)
       : workShare * spareMs;
-    if (count + 1 <= model.amountWithin(Math.min(queueMs, workMs), initialCount)) return true;
-    if (!model.hasFit && count < fitCount) return true;
-    return !model.isSteep && count < fitCount + this.#rampUp(clock.now());
+    return Math.max(
+      model.amountWithin(Math.min(queueMs, workMs), initialCount),
+      model.hasFit ? 0 : fitCount,
+      model.isSteep ? 0 : Math.ceil(fitCount + this.#rampUp(clock.now())),
+    );
   }
 
   /**

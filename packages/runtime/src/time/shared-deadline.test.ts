@@ -14,7 +14,8 @@ function newDeadline(): { clock: ManualClock; deadline: SharedDeadline<string>; 
 test("a call that joins late in a long turn still has its whole time", () => {
   const { clock, deadline, ended } = newDeadline();
   clock.pause(80);
-  expect(deadline.join("second", 100)).toBe(true);
+  expect(deadline.covers(100)).toBe(true);
+  deadline.add("second");
   deadline.start(clock);
   clock.advance(99);
   expect(ended).toEqual([]);
@@ -24,22 +25,30 @@ test("a call that joins late in a long turn still has its whole time", () => {
 
 test("no call joins with another timeout, once the time runs, or after all have ended", () => {
   const running = newDeadline();
-  expect(running.deadline.join("other", 101)).toBe(false);
+  expect(running.deadline.covers(101)).toBe(false);
   running.deadline.start(running.clock);
-  expect(running.deadline.join("late", 100)).toBe(false);
+  expect(running.deadline.covers(100)).toBe(false);
   const over = newDeadline();
   over.deadline.leave();
-  expect(over.deadline.join("late", 100)).toBe(false);
+  expect(over.deadline.covers(100)).toBe(false);
 });
 
 test("it passes as long as one call is pending, and not after the last has ended", () => {
   const seen = [1, 2].map((endedCount) => {
     const { clock, deadline, ended } = newDeadline();
-    deadline.join("second", 100);
+    deadline.add("second");
     deadline.start(clock);
     for (let count = 0; count < endedCount; count++) deadline.leave();
     clock.advance(200);
     return ended.length > 0;
   });
   expect(seen).toEqual([true, false]);
+});
+
+test("timeouts within one millisecond share the longest of them", () => {
+  const clock = new ManualClock();
+  const deadline = new SharedDeadline(new Deadlines(clock, (work) => work()), 99.2, () => {}, "");
+  expect([99.7, 99.4, 99].map((ms) => deadline.covers(ms))).toEqual([true, true, false]);
+  deadline.start(clock);
+  expect(deadline.at - clock.now()).toBeCloseTo(99.7);
 });

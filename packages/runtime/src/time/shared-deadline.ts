@@ -2,11 +2,12 @@ import type { Clock } from "../api/ports.ts";
 import type { DeadlineKey, Deadlines, Expiring } from "./deadlines.ts";
 
 /**
- * One deadline for the calls of one loop iteration that have the same timeout. Their time runs from `start`,
+ * One deadline for the calls of one loop iteration that have the same timeout, in whole milliseconds. Their time runs from `start`,
  * which comes after all of them: so the clock is read once, and none expires early.
  */
 export class SharedDeadline<Call> implements Expiring {
-  readonly timeoutMs: number;
+  /** The longest timeout of the calls. */
+  timeoutMs: number;
   /** When the time is over, on the replica's clock; infinite before `start`. */
   at: number = Number.POSITIVE_INFINITY;
   readonly #deadlines: Deadlines;
@@ -15,7 +16,7 @@ export class SharedDeadline<Call> implements Expiring {
   #pendingCount = 1;
   #key: DeadlineKey | undefined;
 
-  /** `onExpired` is called for `first` and all that join it, even those that have ended, unless all have. */
+  /** `onExpired` is called for `first` and all that are added, even those that have ended, unless all have. */
   constructor(
     deadlines: Deadlines,
     timeoutMs: number,
@@ -28,14 +29,18 @@ export class SharedDeadline<Call> implements Expiring {
     this.#calls = [first];
   }
 
-  /** Adds `call` if it may share this deadline. Returns whether it did. */
-  join(call: Call, timeoutMs: number): boolean {
-    if (timeoutMs !== this.timeoutMs || this.#key !== undefined || this.#pendingCount === 0) {
-      return false;
-    }
+  /** Whether a new call with `timeoutMs` may share this deadline. If so, the deadline is not too early for it. */
+  covers(timeoutMs: number): boolean {
+    if (this.#key !== undefined || this.#pendingCount === 0) return false;
+    if (Math.ceil(timeoutMs) !== Math.ceil(this.timeoutMs)) return false;
+    if (timeoutMs > this.timeoutMs) this.timeoutMs = timeoutMs;
+    return true;
+  }
+
+  /** Adds `call`, which this deadline covers, or which was a part of a pending one. */
+  add(call: Call): void {
     this.#calls.push(call);
     this.#pendingCount++;
-    return true;
   }
 
   /** Lets the time run, unless it does already, or all calls have ended. */
