@@ -1,5 +1,5 @@
 // The bytes of the catalog's commands and snapshots: see FORMAT.md.
-import { type NodeId, unreachable } from "@quorate/core";
+import { joinChunks, type NodeId, unreachable } from "@quorate/core";
 import { type ByteReader, decodeUtf8 } from "@quorate/wire";
 import { hostIdMax } from "../api/ids.ts";
 import type { Change } from "./changes.ts";
@@ -165,15 +165,24 @@ export function encodeCatalog(state: CatalogState): Uint8Array {
   const hasRestores = state.restores.size > 0;
   if (hasRestores) fields.push(state.restores.size);
   for (const [first, { host, token }] of state.restores) fields.push(first, host, token);
-  for (const group of state.groups.values()) {
-    const { id, named, generation, founders, hasBegun, copies, move, leader, declined } = group;
-    if (id === named.first) fields.push(id, ...fieldsOfSpec(named));
-    fields.push(generation, founders, Number(hasBegun), leader, declined, copies.length);
-    for (const copy of copies) fields.push(copy.node, copyStates.indexOf(copy.state));
-    if (move === undefined) fields.push(0);
-    else fields.push(move.isCancelled ? 2 : 1, move.from, move.to);
-  }
-  return encodeFields(fields, hasRestores);
+  const groups = Array.from(state.groups.values(), (group) =>
+    encodedGroups.getOrInsertComputed(group, encodeGroup),
+  );
+  return joinChunks([encodeFields(fields, hasRestores), ...groups]);
+}
+
+/** Each new group causes a snapshot, in which the records of all other groups are what they were. */
+const encodedGroups = new WeakMap<GroupRecord, Uint8Array>();
+
+function encodeGroup(group: GroupRecord): Uint8Array {
+  const { id, named, generation, founders, hasBegun, copies, move, leader, declined } = group;
+  const fields: Field[] = id === named.first ? [id, ...fieldsOfSpec(named)] : [];
+  fields.push(generation, founders, Number(hasBegun), leader, declined, copies.length);
+  for (const copy of copies) fields.push(copy.node, copyStates.indexOf(copy.state));
+  if (move === undefined) fields.push(0);
+  else fields.push(move.isCancelled ? 2 : 1, move.from, move.to);
+  // Only the first fields of a snapshot follow a version.
+  return encodeFields(fields).slice(1);
 }
 
 /** The state in a snapshot. Throws `malformed` or `unsupported_version`. */

@@ -104,7 +104,7 @@ class Plan {
     for (const group of settled) this.#replaceUnfitLeader(group);
     // A copy that moves takes its leadership along, so leaders are balanced only while none moves. The first
     // pass takes only changes that also spread sibling shards better.
-    if (going.length === 0 && this.#freeMoves === freeMoves) {
+    if (going.length === 0 && this.#freeMoves === freeMoves && !this.#areLeadersEven()) {
       for (const margin of [2, -Infinity]) for (const g of settled) this.#evenOutLeader(g, margin);
     }
     return [...this.#changes.values()];
@@ -202,6 +202,14 @@ class Plan {
     if (host !== undefined) this.#lead(group, host);
   }
 
+  /** Whether no host leads two groups more than another. */
+  #areLeadersEven(): boolean {
+    const counts = [...this.#given.hosts, ...this.#copies.hosts].map((host) =>
+      this.#leaders.of(host),
+    );
+    return Math.max(...counts) - Math.min(...counts) < 2;
+  }
+
   /** Prefers another host if it leads at least two groups fewer, and `shardsMargin` fewer sibling shards. */
   #evenOutLeader(group: GroupRecord, shardsMargin: number): void {
     const load = this.#leaders;
@@ -295,6 +303,11 @@ class Load {
   shift(group: GroupRecord, from: NodeId, to: NodeId): void {
     this.add(group, from, -1);
     this.add(group, to, 1);
+  }
+
+  /** The hosts for which anything was counted. */
+  get hosts(): Iterable<NodeId> {
+    return this.#all.keys();
   }
 
   of(host: NodeId): number {
