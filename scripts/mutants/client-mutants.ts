@@ -193,7 +193,7 @@ export const writeMutants: readonly Mutant[] = [
     id: "L12-repeated-frame-executed",
     property: "LIN",
     ...whole,
-    patches: [{ file: seenRequests, find: "if (this.#recent.has(id) || ", replace: "if (" }],
+    patches: [{ file: seenRequests, find: "if (isRecent || ", replace: "if (" }],
     why: "A forwarded command that the network delivers twice is proposed twice.",
   },
   {

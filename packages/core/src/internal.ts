@@ -2,7 +2,7 @@
 export * from "./index.ts";
 
 export { assert, at, dropFirst, lastOf, sliceOf, unreachable } from "./assert.ts";
-export { joinChunks, sameBytes, viewOf } from "./bytes.ts";
+export { joinChunks, partOf, sameBytes, viewOf } from "./bytes.ts";
 export { completeOptions } from "./complete-options.ts";
 export { ascending } from "./conf-state.ts";
 export { entryMemoryBytes, idOf, isUpToDate, totalEntryBytes } from "./entry.ts";

@@ -63,7 +63,7 @@ export function decodeAnswer(payload: Uint8Array): Answer {
         index = reader.number();
         break;
       case 0x1a:
-        result = reader.bytes();
+        result = reader.part();
         break;
       case 0x22:
         code = readText(reader, errorCodeBytesMax);

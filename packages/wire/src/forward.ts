@@ -1,6 +1,6 @@
 import { type LogIndex, none, RaftError, type Term } from "@quorate/core";
 import { decodeAnswer, type RequestFailed, failureFields, failureOf } from "./answer.ts";
-import { malformed, ProtoReader, viewOf } from "./protobuf.ts";
+import { malformed, ProtoReader } from "./protobuf.ts";
 import { encodeRecord } from "./record.ts";
 
 /** Hands a command to the leader, to be proposed and answered with a `ForwardResult`. */
@@ -40,13 +40,13 @@ export function encodeForward(forward: Forward): Uint8Array[] {
 }
 
 /**
- * Decodes the `Forward` in the payload of a frame. Its `command` is a view of the payload. Throws
+ * Decodes the `Forward` in the payload of a frame. Its `command` may be a view of the payload. Throws
  * `malformed` if the bytes are invalid.
  */
 export function decodeForward(payload: Uint8Array): Forward {
   const reader = new ProtoReader(payload);
   let requestId = 0;
-  let command = viewOf(payload, 0, 0);
+  let command: Uint8Array | undefined;
   let timeoutMs = 0;
   let term: Term = none;
   while (reader.more) {
@@ -56,7 +56,7 @@ export function decodeForward(payload: Uint8Array): Forward {
         requestId = reader.number();
         break;
       case 0x12:
-        command = reader.bytes();
+        command = reader.part();
         break;
       case 0x18:
         timeoutMs = reader.number();
@@ -69,6 +69,7 @@ export function decodeForward(payload: Uint8Array): Forward {
     }
   }
   checkTimeout(timeoutMs);
+  command ??= new Uint8Array(0);
   return term === none
     ? { requestId, command, timeoutMs }
     : { requestId, command, timeoutMs, term };
@@ -81,7 +82,7 @@ export function encodeForwardResult(result: ForwardResult): Uint8Array[] {
 }
 
 /**
- * Decodes the `ForwardResult` in the payload of a frame. Its `result` is a view of the payload, and
+ * Decodes the `ForwardResult` in the payload of a frame. Its `result` may be a view of the payload, and
  * an answer with a code is a failure. Throws `malformed` if the bytes are invalid, have both a code
  * and an index or neither, or have a code that this version does not know.
  */
@@ -92,7 +93,7 @@ export function decodeForwardResult(payload: Uint8Array): ForwardResult {
     throw malformed("a forwarded command was applied or failed, one of the two");
   }
   if (answer.code !== undefined) return failureOf(answer, answer.code);
-  return { requestId, ok: true, index, result: result ?? viewOf(payload, 0, 0) };
+  return { requestId, ok: true, index, result: result ?? new Uint8Array(0) };
 }
 
 /** The longest time that a request to another node may take, in milliseconds. */

@@ -1,4 +1,4 @@
-import { assert, isSafe, RaftError } from "@quorate/core";
+import { assert, isSafe, partOf, RaftError } from "@quorate/core";
 
 /**
  * The part of protobuf's encoding that our messages use, for numbers up to 2^53 - 1 and without
@@ -251,6 +251,14 @@ export class ProtoReader {
     const start = this.#offset;
     this.#offset = end;
     return new Uint8Array(this.buffer, this.byteOffset + start, end - start);
+  }
+
+  /** Like `bytes`, but copies from a message that is too short to be worth a view. @internal */
+  part(): Uint8Array {
+    const end = this.#fieldEnd();
+    const start = this.#offset;
+    this.#offset = end;
+    return partOf(this.#bytes, start, end);
   }
 
   /** Opens the nested message of a length-delimited field. Returns what `leave` needs to close it. */

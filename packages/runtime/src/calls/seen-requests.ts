@@ -24,26 +24,28 @@ interface Range {
  * recognise, and counts as seen: to ignore a request is safe, since the network might have lost it.
  */
 export class SeenRequests {
-  readonly #recent = new Set<number>();
-  /** The same ids by age. A `Set` is slow to find its oldest member, since it walks past all deleted ones. */
-  readonly #ring: number[] = [];
+  /** The latest ids, in a ring. */
+  readonly #recent: number[] = [];
+  /** No recent id is above this one, so a request that arrives in its order needs no search. */
+  #highest = -1;
   #count = 0;
   /** The range that was begun last comes first. */
   readonly #ranges: Range[] = [];
 
   /** Notes a request, and returns whether it is certain that the request arrives for the first time. */
   add(id: number): boolean {
-    if (this.#recent.has(id) || this.#rangeNear(id, 0) !== undefined) return false;
+    const isRecent = id <= this.#highest && this.#recent.includes(id);
+    if (isRecent || this.#rangeNear(id, 0) !== undefined) return false;
     const place = this.#count++ % recentRequestCountMax;
-    const oldest = this.#ring[place];
+    const oldest = this.#recent[place];
     if (oldest !== undefined) this.#moveToRange(oldest);
-    this.#ring[place] = id;
-    this.#recent.add(id);
+    this.#recent[place] = id;
+    // A peer that has restarted may go on below its former ids.
+    this.#highest = place === 0 ? Math.max(...this.#recent) : Math.max(this.#highest, id);
     return true;
   }
 
   #moveToRange(id: number): void {
-    this.#recent.delete(id);
     const range = this.#rangeNear(id, gapMax);
     if (range !== undefined) {
       range.first = Math.min(range.first, id);

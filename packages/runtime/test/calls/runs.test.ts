@@ -1,6 +1,6 @@
 // The commands that a leader appends in one iteration share a proposal, but each keeps its own fate.
 import { at } from "@quorate/core";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { Cluster, type ClusterOptions, type Member, Watched } from "../cluster.ts";
 import { textOf } from "../journal.ts";
 import { newCluster, opened } from "../sessions.ts";
@@ -34,12 +34,10 @@ test("a burst is one proposal, and each command has its own index and result", a
   const { leader } = cluster;
   const { proposals } = leader.components.calls;
   const { lastIndex } = leader.raft;
-  let proposalCount = 0;
-  const check = proposals.admission.check.bind(proposals.admission);
-  proposals.admission.check = (...args) => (proposalCount++, check(...args));
+  const decisions = vi.spyOn(proposals.admission, "check").mock.calls;
   const texts = textsOf(50);
   const calls = texts.map((text) => cluster.propose(leader, text));
-  expect([proposalCount, proposals.count]).toEqual([1, 50]);
+  expect([decisions.length, proposals.count]).toEqual([1, 50]);
   await cluster.untilSettled(calls);
   expect(calls.map(({ value }) => [value.index - lastIndex, textOf(value.result)])).toEqual(
     texts.map((text, place) => [place + 1, `${101 + place}:${text}`]),
