@@ -5,29 +5,50 @@ import { captureContext } from "./context.ts";
 /** The longest delay that `setTimeout` supports, in milliseconds; it turns longer ones into 1. */
 const delayMsMax = 2 ** 31 - 1;
 
-/** Calls `callback` once, at least `delayMs` from now. */
-function startTimer(delayMs: number, callback: () => void): Required<Timer> {
-  const due = performance.now() + delayMs;
-  let timeout = setTimeout(fire, Math.min(Math.ceil(delayMs), delayMsMax));
-  let keepsAlive = true;
-  // `setTimeout` counts whole milliseconds of another clock, and may fire slightly early by this one.
-  function fire(): void {
-    const leftMs = due - performance.now();
-    if (leftMs <= 0 || Number.isNaN(leftMs)) {
-      callback();
-      return;
-    }
-    timeout = setTimeout(fire, Math.min(Math.ceil(leftMs), delayMsMax));
-    if (!keepsAlive) timeout.unref();
+/**
+ * Calls a function once, at least some time from now. Each command of a session has such a timer. If V8 took the
+ * objects of a literal for long-lived, they would keep all those commands alive until a full collection.
+ */
+class NodeTimer implements Timer {
+  readonly #due: number;
+  readonly #callback: () => void;
+  #timeout: NodeJS.Timeout;
+  #keepsAlive = true;
+
+  constructor(delayMs: number, callback: () => void) {
+    this.#due = performance.now() + delayMs;
+    this.#callback = callback;
+    this.#timeout = this.#set(delayMs);
   }
-  return {
-    cancel: () => clearTimeout(timeout),
-    keepAlive(keeps) {
-      keepsAlive = keeps;
-      if (keeps) timeout.ref();
-      else timeout.unref();
-    },
-  };
+
+  cancel(): void {
+    clearTimeout(this.#timeout);
+  }
+
+  protected setKeepsAlive(keeps: boolean): void {
+    this.#keepsAlive = keeps;
+    if (keeps) this.#timeout.ref();
+    else this.#timeout.unref();
+  }
+
+  #set(delayMs: number): NodeJS.Timeout {
+    return setTimeout(() => this.#fire(), Math.min(Math.ceil(delayMs), delayMsMax));
+  }
+
+  /** `setTimeout` counts whole milliseconds of another clock, and may fire slightly early by this one. */
+  #fire(): void {
+    const leftMs = this.#due - performance.now();
+    if (leftMs <= 0 || Number.isNaN(leftMs)) return this.#callback.call(undefined);
+    this.#timeout = this.#set(leftMs);
+    this.setKeepsAlive(this.#keepsAlive);
+  }
+}
+
+/** A timer that can be told to let the process end. */
+class GuestTimer extends NodeTimer {
+  keepAlive(keeps: boolean): void {
+    this.setKeepsAlive(keeps);
+  }
 }
 
 /** The clock of this process. */
@@ -46,8 +67,7 @@ export class NodeClock implements Clock {
   }
 
   setTimer(delayMs: number, callback: () => void): Timer {
-    const timer = startTimer(delayMs, callback);
-    return { cancel: () => timer.cancel() };
+    return new NodeTimer(delayMs, callback);
   }
 
   defer(callback: () => void): void {
@@ -61,6 +81,6 @@ export class NodeClock implements Clock {
  */
 export class GuestClock extends NodeClock {
   override setTimer(delayMs: number, callback: () => void): Timer {
-    return startTimer(delayMs, callback);
+    return new GuestTimer(delayMs, callback);
   }
 }

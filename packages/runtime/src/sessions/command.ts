@@ -1,4 +1,5 @@
 import { assert, type LogIndex, RaftError } from "@quorate/core";
+import { FrameMemory } from "@quorate/wire";
 import { bytesOf } from "../options/bytes.ts";
 import { onceKeyBytesMax } from "./limits.ts";
 import { sessionTraces } from "./traces.ts";
@@ -128,6 +129,8 @@ export function encodeSessionCommand(command: SessionCommand): Uint8Array {
 /** The most bytes that precede a command of the inner machine, which are those with the longest key. */
 const headroomBytes = headBytes + 2 * uint48Bytes + 1 + onceKeyBytesMax;
 
+const envelopeMemory = new FrameMemory();
+
 /** A copy of a command of the inner machine, with headroom before it for the fields of a session. */
 export class Envelope {
   readonly #bytes: Uint8Array;
@@ -136,7 +139,7 @@ export class Envelope {
   #isSealed = false;
 
   constructor(command: Uint8Array) {
-    this.#bytes = new Uint8Array(headroomBytes + command.length);
+    this.#bytes = envelopeMemory.take(headroomBytes + command.length);
     this.#bytes.set(command, headroomBytes);
   }
 

@@ -1,4 +1,4 @@
-import type { LogIndex } from "@quorate/core";
+import { type LogIndex, partOf } from "@quorate/core";
 import { readUint48, uint48Bytes, writeUint48 } from "./uint48.ts";
 
 /**
@@ -63,18 +63,18 @@ function encoded(code: number, gap: number, rest: Uint8Array): Uint8Array {
 }
 
 /**
- * Decodes the result of a session command, whose arrays are then views of `bytes`. Returns
+ * Decodes the result of a session command, whose arrays may be views of `bytes`. Returns
  * undefined if the bytes are not a result of this version. Never throws.
  */
 export function decodeSessionResult(bytes: Uint8Array): SessionResult | undefined {
   if (bytes.length < headBytes || bytes[0] !== version) return undefined;
   switch (bytes[1]) {
     case codes.applied:
-      return { kind: "applied", result: bytes.subarray(headBytes) };
+      return { kind: "applied", result: partOf(bytes, headBytes) };
     case codes.replayed: {
       if (bytes.length < headBytes + uint48Bytes) return undefined;
       const index = readUint48(bytes, headBytes);
-      return { kind: "replayed", index, result: bytes.subarray(headBytes + uint48Bytes) };
+      return { kind: "replayed", index, result: partOf(bytes, headBytes + uint48Bytes) };
     }
     default:
       return bytes.length === headBytes ? bareResults.get(bytes[1] ?? -1) : undefined;

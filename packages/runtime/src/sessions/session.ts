@@ -149,6 +149,7 @@ export class ReplicaSession implements Submitter {
   readonly retryMs: number;
   readonly closing: StopSignal = new StopSignal();
   readonly #life: InstanceLife | undefined;
+  readonly #isOwn: boolean;
   /**
    * Whether this is an instance's own session. Instances come and go all day, so such a session is closed
    * when its instance ends, and expires soon if the instance is killed.
@@ -185,6 +186,7 @@ export class ReplicaSession implements Submitter {
     this.clock = clock;
     this.retryMs = within(1, 60_000, "retryMs", retryMs);
     this.#life = life;
+    this.#isOwn = isOwn;
     this.#isBrief = isOwn && life !== undefined;
     this.#ttlMs = this.#isBrief ? instanceTtlMs : ttlMs;
     this.#timeoutMs = within(1, callTimeoutMsMax, "timeoutMs", timeoutMs);
@@ -205,7 +207,7 @@ export class ReplicaSession implements Submitter {
       const scope = Scope.ofCall(this.clock, options, this.#timeoutMs);
       const { ifTerm } = options;
       demandTerm(this.replica, ifTerm);
-      return this.propose(new Envelope(bytes), scope, { ifTerm });
+      return await this.propose(new Envelope(bytes), scope, { ifTerm });
     };
     return { propose, close: (options) => this.close(options) };
   }
@@ -265,8 +267,8 @@ export class ReplicaSession implements Submitter {
   }
 
   handOver(command: Uint8Array, options: ProposalOptions): Promise<Applied> {
-    // The proposer may be a user's, which is free to change the bytes, or to move them to another thread.
-    return this.replica.propose(command.slice(), options);
+    // A user's proposer is free to change the bytes, or to move them to another thread.
+    return this.replica.propose(this.#isOwn ? command : command.slice(), options);
   }
 
   async #proposeInTurn(

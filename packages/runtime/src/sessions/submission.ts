@@ -98,7 +98,7 @@ export function submit(
   ifTerm?: Term,
 ): Promise<Attempted> {
   return new Promise((resolve, reject) => {
-    void new Submission(submitter, encode, scope, turn, { resolve, reject, ifTerm }).attempt();
+    void new Submission(submitter, encode, scope, turn, ifTerm, resolve, reject).attempt();
   });
 }
 
@@ -127,7 +127,9 @@ class Submission {
   readonly #encode: () => Uint8Array;
   readonly #scope: Scope;
   readonly #turn: Turn | undefined;
-  readonly #caller: Caller;
+  readonly #ifTerm: Term | undefined;
+  readonly #resolve: (attempted: Attempted) => void;
+  readonly #reject: (error: unknown) => void;
   #pendingCount = 0;
   /** The error of the last attempt whose outcome is unknown. */
   #unknown: RaftError | undefined;
@@ -141,13 +143,17 @@ class Submission {
     encode: () => Uint8Array,
     scope: Scope,
     turn: Turn | undefined,
-    caller: Caller,
+    ifTerm: Term | undefined,
+    resolve: (attempted: Attempted) => void,
+    reject: (error: unknown) => void,
   ) {
     this.#turn = turn;
     this.#submitter = submitter;
     this.#encode = encode;
     this.#scope = scope;
-    this.#caller = caller;
+    this.#ifTerm = ifTerm;
+    this.#resolve = resolve;
+    this.#reject = reject;
   }
 
   async attempt(): Promise<void> {
@@ -170,7 +176,7 @@ class Submission {
 
   #handOver(): Promise<Applied> {
     const turn = this.#turn;
-    const { ifTerm } = this.#caller;
+    const ifTerm = this.#ifTerm;
     const { signal, timeoutMs } = this.#scope.left;
     const left =
       turn === undefined
@@ -196,7 +202,7 @@ class Submission {
     this.#isAnswered = true;
     this.#next?.cancel();
     const isRepeated = this.#unknown !== undefined || this.#pendingCount > 1;
-    this.#caller.resolve({ applied, result, isRepeated });
+    this.#resolve({ applied, result, isRepeated });
   }
 
   #onError(error: unknown): void {
@@ -208,13 +214,13 @@ class Submission {
     // A busy group probably still has the earlier attempt in its queue, so this call waits for that one.
     if (this.#pendingCount > 0 && hasCode(error, "busy")) this.#repeatIfSilent(this.#scope.leftMs);
     else if (this.#mayPass(error)) void this.#repeatAfterPause(error);
-    else if (this.#pendingCount === 0) this.#caller.reject(this.#unknown ?? error);
+    else if (this.#pendingCount === 0) this.#reject(this.#unknown ?? error);
   }
 
   /** Whether another attempt may succeed after `error`. */
   #mayPass(error: unknown): boolean {
     if (!(error instanceof RaftError) || final.has(error.code)) return false;
-    if (error.code === "not_leader" && this.#caller.ifTerm !== undefined) return false;
+    if (error.code === "not_leader" && this.#ifTerm !== undefined) return false;
     if (!this.#scope.isRunning || this.#scope.isOverdue(this.#submitter.retryMs)) return false;
     return passing.has(error.code) || this.#unknown !== undefined || this.#pendingCount > 0;
   }
@@ -240,7 +246,7 @@ class Submission {
     if (turn?.order?.isPassed(turn.place) !== true) return this.attempt();
     // A later command has succeeded. Another attempt would be applied after it, and could undo it.
     turn.tickets.release(turn.place);
-    if (this.#pendingCount === 0) this.#caller.reject(this.#unknown ?? error);
+    if (this.#pendingCount === 0) this.#reject(this.#unknown ?? error);
   }
 
   /** Makes another attempt if there is no answer in half of the time that is left, which is `leftMs`. */
@@ -256,13 +262,6 @@ class Submission {
     });
     routinely(this.#next, retrying);
   }
-}
-
-/** Who waits for a command. */
-interface Caller {
-  readonly ifTerm: Term | undefined;
-  resolve(attempted: Attempted): void;
-  reject(error: unknown): void;
 }
 
 /** Whether a command that has had no answer for `silentMs` is more likely to be on its way than to be lost. */

@@ -26,7 +26,7 @@ import { encodeTypedCommand } from "./command.ts";
 import type { Definition } from "./definition.ts";
 import type { Formats } from "./format.ts";
 import type { DistantQuery, NewFieldsQuery, ReplicatedQuery } from "./machine.ts";
-import { decodeTypedResult } from "./result.ts";
+import { decodeTypedResult, type TypedResult } from "./result.ts";
 
 /** A replica that was started with typed state. */
 export type ReplicatedReplica = Replica<ReplicatedQuery, unknown>;
@@ -82,12 +82,19 @@ export class Caller {
     const { idempotencyKey, ifTerm } = options;
     const key = idempotencyKey === undefined ? undefined : idempotencyKeyOf(idempotencyKey);
     const args = await this.#arguments(name, given, scope, innerOf(this.#replica).commandBytesMax);
-    const { format, result } = await this.#inAnyGroup(() =>
-      this.#propose(name, args, { key, ifTerm }, scope),
-    );
-    const { isThrown, value } = format.decodeResult(result, this.#definition.errors);
-    if (isThrown) throw value;
-    return value;
+    let outcome: TypedResult | undefined;
+    while (outcome === undefined) {
+      const originCount = this.#originCount;
+      try {
+        outcome = await this.#propose(name, args, { key, ifTerm }, scope);
+      } catch (error) {
+        // A command that was refused while the replica changed its group is made again.
+        const isRefused = error instanceof RaftError && error.outcome === "not-applied";
+        if (!isRefused || originCount === this.#originCount) throw error;
+      }
+    }
+    if (outcome.isThrown) throw outcome.value;
+    return outcome.value;
   }
 
   async query(name: string, given: readonly unknown[], options: ReadOptions): Promise<unknown> {
@@ -106,19 +113,6 @@ export class Caller {
   /** How many groups the replica has been in. */
   get #originCount(): number {
     return this.#life?.originCount ?? 1;
-  }
-
-  /** Makes `call` again if it was refused while the replica changed its group. */
-  async #inAnyGroup<Result>(call: () => Promise<Result>): Promise<Result> {
-    for (;;) {
-      const originCount = this.#originCount;
-      try {
-        return await call();
-      } catch (error) {
-        const isRefused = error instanceof RaftError && error.outcome === "not-applied";
-        if (!isRefused || originCount === this.#originCount) throw error;
-      }
-    }
   }
 
   async #propose(name: string, args: unknown[], { key, ifTerm }: Conditions, scope: Scope) {
@@ -141,7 +135,7 @@ export class Caller {
     const { result } = await (key === undefined
       ? session.propose(command, left)
       : proposeWithKey({ replica: proposer, clock: this.#clock }, key, command, left));
-    return { format, result };
+    return format.decodeResult(result, this.#definition.errors);
   }
 
   /** Until it is known that the group has switched, commands keep the older format, which stays valid. */

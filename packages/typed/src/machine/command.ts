@@ -1,4 +1,4 @@
-import { RaftError } from "@quorate/core";
+import { joinChunks, RaftError } from "@quorate/core";
 import { decodeData } from "../values/decoder.ts";
 import { encodeData } from "../values/encoder.ts";
 import { itemsOf } from "../values/plain.ts";
@@ -20,19 +20,16 @@ const head = headOf(1);
 
 /** Encodes a command in format 1. Throws if an argument is not plain data. */
 export function encodeTypedCommand({ name, args, fields }: TypedCommand): Uint8Array {
-  const data = encodeData([fields, name, ...args]);
-  const bytes = new Uint8Array(head.length + data.length);
-  bytes.set(head);
-  bytes.set(data, head.length);
-  return bytes;
+  return joinChunks([head, encodeData([fields, name, ...args])]);
 }
 
 /** Decodes a command of typed state in format 1. Throws `malformed` or `unsupported_version`. */
 export function decodeTypedCommand(bytes: Uint8Array): TypedCommand {
   checkHead("command", bytes, 1);
-  const data = decodeData(bytes.subarray(head.length));
+  const data = decodeData(bytes, head.length);
   if (Array.isArray(data)) {
-    const [fields, name, ...args] = itemsOf(data);
+    const items = itemsOf(data);
+    const [fields, name, args] = [items[0], items[1], items.slice(2)];
     const hasName = name === undefined || typeof name === "string";
     if (hasName && (fields === undefined || fields instanceof Map)) return { name, args, fields };
   }

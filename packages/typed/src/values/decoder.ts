@@ -4,12 +4,14 @@ import { RaftError } from "@quorate/core";
 import { dateAt, emptyOf, isObject, type Kind, put } from "./plain.ts";
 import { tags } from "./tags.ts";
 
-/** The value that `bytes` encode. It shares no memory with them. Throws `malformed`. */
-export function decodeData(bytes: Uint8Array): unknown {
+/** The value that `bytes` encode from `start` on. It shares no memory with them. Throws `malformed`. */
+export function decodeData(bytes: Uint8Array, start = 0): unknown {
   const decoder = new DataDecoder();
-  decoder.add(bytes);
+  decoder.add(bytes, start);
   return decoder.end();
 }
+
+const nothing = new Uint8Array(0);
 
 const holderKinds: readonly Kind[] = ["object", "dictionary", "array", "map", "set"];
 
@@ -27,13 +29,13 @@ export class DataDecoder {
   #target: object = this.#result;
   #lackCount = 1;
   #key: unknown;
-  #bytes: Uint8Array = new Uint8Array(0);
+  #bytes: Uint8Array = nothing;
   #at = 0;
 
-  /** Reads the next block. */
-  add(block: Uint8Array): void {
+  /** Reads the next block, from `start` on. */
+  add(block: Uint8Array, start = 0): void {
     this.#bytes = block;
-    for (this.#at = 0; this.#at < block.length;) {
+    for (this.#at = start; this.#at < block.length;) {
       if (this.#lackCount > 0) this.#place(this.#value());
       else this.#begin();
     }

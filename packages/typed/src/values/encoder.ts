@@ -124,7 +124,15 @@ export class DataEncoder {
   #text(tag: number, text: string): void {
     this.#varint(tag);
     this.#varint(text.length);
-    for (let at = 0; at < text.length; at++) this.#varint(text.charCodeAt(at));
+    this.#reserve(text.length);
+    for (let at = 0; at < text.length; at++) {
+      const unit = text.charCodeAt(at);
+      if (unit <= 0x7f) this.#bytes[this.#length++] = unit;
+      else {
+        this.#varint(unit);
+        this.#reserve(text.length - at);
+      }
+    }
   }
 
   #varint(value: number): void {
@@ -141,8 +149,8 @@ export class DataEncoder {
 
   #reserve(count: number): void {
     if (this.#length + count <= this.#bytes.length) return;
-    const larger = new Uint8Array(2 * this.#length + count);
-    larger.set(this.#bytes.subarray(0, this.#length));
+    const larger = new Uint8Array(2 * this.#bytes.length + count);
+    larger.set(this.#bytes);
     this.#bytes = larger;
   }
 }

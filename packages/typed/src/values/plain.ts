@@ -149,14 +149,28 @@ interface CopyHooks {
  */
 export function copyOf(
   value: unknown,
-  copies: Map<object, object | undefined> = new Map(),
+  copies?: Map<object, object | undefined>,
   hooks?: CopyHooks,
+): unknown {
+  if (isObject(value)) return copyOfObject(value, copies ?? new Map<object, object>(), hooks);
+  checkItem(value, hooks);
+  return value;
+}
+
+function checkItem(item: unknown, hooks: CopyHooks | undefined): void {
+  if (typeof item === "function" || typeof item === "symbol") throw notPlain(`a ${typeof item}`);
+  hooks?.onItem?.(item);
+}
+
+function copyOfObject(
+  value: object,
+  copies: Map<object, object | undefined>,
+  hooks: CopyHooks | undefined,
 ): unknown {
   /** The objects whose copies are still empty. */
   const waiting: object[] = [];
   const begin = (item: unknown): unknown => {
-    if (typeof item === "function" || typeof item === "symbol") throw notPlain(`a ${typeof item}`);
-    hooks?.onItem?.(item);
+    checkItem(item, hooks);
     if (!isObject(item)) return item;
     const original = hooks?.originalOf?.(item) ?? item;
     let copy = hooks?.substituteOf?.(item) ?? copies.get(original);
