@@ -129,3 +129,4 @@ export {
 } from "./state-digest.ts";
 export { addressBytesMax } from "./utf8.ts";
 export { decodeGroupLabel, encodeGroupLabel, type GroupLabel } from "./group-label.ts";
+export { hastenYoungCollection } from "./young-collections.ts";

@@ -12,6 +12,7 @@ import {
   decodeProbe,
   type Frame,
   FrameReader,
+  hastenYoungCollection,
   hostProtocolVersion,
   isOfHandshake,
 } from "@quorate/wire";
@@ -30,7 +31,6 @@ import type { PendingConnection } from "./pending-handshakes.ts";
 import type { PeerTls } from "../tls/peers.ts";
 import type { TcpLimits } from "./options.ts";
 import type { Pulse } from "./pulse.ts";
-import { hastenYoungCollection } from "./young-collections.ts";
 
 /** What an `Acceptor` needs to know. */
 export interface AcceptorOptions {
