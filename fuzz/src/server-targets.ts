@@ -8,6 +8,7 @@ import * as client from "@quorate/client/internal";
 import { decodeText } from "@quorate/core";
 import * as etcd from "@quorate/etcd/internal";
 import * as server from "@quorate/server/internal";
+import { encodeData } from "@quorate/typed";
 import {
   httpStoreTargets,
   incrementTarget,
@@ -85,6 +86,8 @@ const raftAttributes = {
   isVoteDue: true,
 };
 const ofRequests = { codes: ["invalid_argument"] };
+const ofLimited = { codes: ["invalid_argument", "too_large"] };
+const typedCalls = ['{"args":["apple",2]}', '{"data":"DAA="}'].map((text) => Buffer.from(text));
 
 /** All decoders that these packages use internally. If one is missing here, this does not compile. */
 const decoders: Readonly<
@@ -106,6 +109,20 @@ const decoders: Readonly<
       '{"name":"a","count":0,"copies":3,"hosts":[1],"states":[{"index":3,"term":1,"contentBytes":9,"checksum":7}]}',
     ],
     ofRequests,
+  ),
+  decodeCall: target((bytes) => client.decodeCall("take", bytes), typedCalls, {
+    ...ofRequests,
+    name: "decodeCall",
+  }),
+  decodeWatchedCalls: target(
+    client.decodeWatchedCalls,
+    [Buffer.from('{"calls":[{"name":"left","args":["a"]},{"name":"all","data":"DAA="}]}')],
+    ofLimited,
+  ),
+  decodeArguments: target(
+    (args) => server.decodeArguments({ name: "take", args }),
+    [encodeData(["apple", 2, { tags: new Set([1n]), at: new Map([[1, [Uint8Array.of(1)]]]) }])],
+    { ...ofLimited, name: "decodeArguments" },
   ),
   decodeKey: textTarget(client.decodeKey, ["a%2fb", client.encodeKey(key)], ofRequests),
   decodeForgotten: replyTarget(client.decodeForgotten),

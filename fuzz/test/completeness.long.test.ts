@@ -26,6 +26,9 @@ const exempt: Readonly<Record<string, string>> = {
   "packages/node/src/host/restore-files.ts readBackupFolder":
     "finds files; `openSnapshot` reads them",
   "packages/node/src/host/restore-files.ts readHead": "finds the file; `openSnapshot` reads it",
+  "packages/node/src/host/recover-groups.ts readCatalog":
+    "finds the files; `inspectLog` and `decodeCatalog` read them",
+  "packages/client/src/typed/fetch-transport.ts parseHandlerUrl": "checks options",
   "packages/wal/src/log/read.ts readEntries": "finds the batches; a `SegmentReader` reads them",
   "packages/server/src/http/request-body.ts readBody":
     "reads a stream; the live ports are attacked",

@@ -60,12 +60,13 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   // Loaded when `startHost` is called.
   host: /packages\/(host\/src\/|node\/src\/host\/(?!group-backups))/,
   // The main entry point needs these, and must not load HTTP for them.
-  connect:
-    /client\/src\/\w+\/(loopback|relay|user|tls|renewal|connect|dir)\.|server\/src\/http\/.*tokens\./,
+  "before-http":
+    /client\/src\/(?!typed)\w+\/(loopback|relay|user|tls|renewal|connect|dir)\.|server\/src\/(http\/.*tokens|typed\/options)\./,
   overview: /packages\/server\/src\/overview\//,
   client: /packages\/client\/src\/(index|(calls|api)\/(?!directory|store\/(?!result)))/,
   "store-client": /packages\/client\/src\/(api\/)?store\/(?!connect)/,
   http: /packages\/server\/src\/(http|operation|mount|hosts)\//,
+  handler: /packages\/server\/src\/typed\//,
   metrics: /packages\/server\/src\/metrics\/(?!measure|node)/,
   measure: /packages\/server\/src\/metrics\/measure\./,
   shell:

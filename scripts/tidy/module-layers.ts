@@ -74,7 +74,8 @@ export const moduleLayers: ModuleLayers = {
     "overview/":
       "derives from a group's statuses its health, and what the next failure " +
       "would cost, for the dashboard and `quorate status`.",
-    "start/": "opens the log, and repairs it with the help of other members.",
+    "start/":
+      "makes the state machine, opens the log, and repairs it with the help of other members.",
     "loop/":
       "holds `openReplica`, the assembly of the components, and the loop with its ticks and incoming frames.",
     "testing/": "holds ports for tests, and the suites that every port must pass.",
@@ -260,6 +261,8 @@ export const moduleLayers: ModuleLayers = {
       "hedged requests, its batches and its sessions.",
     "store/":
       "holds `connectStore`, a `RawStore` over that client, with its lists and its watches on a few streams.",
+    "typed/":
+      "holds `connect`, the client of typed state, with its transport over `fetch` and its live queries.",
   },
   // Services know nothing of the transport, so gRPC and JSON share them.
   etcd: {
@@ -305,6 +308,8 @@ export const moduleLayers: ModuleLayers = {
     "mount/":
       "holds `createDashboard`, the page in an application's server. It decides " +
       "who may ask, and passes requests on through the store or the host.",
+    "typed/":
+      "holds the handler of typed state, which checks the calls of remote clients, and streams their live queries.",
     "metrics/":
       "collects the metrics of a node, a host, or the calls of an application, and gives them to Prometheus's client, to OpenTelemetry, or as a text.",
   },
@@ -317,6 +322,7 @@ export const moduleLayers: ModuleLayers = {
     "replica/":
       "holds `startReplica`, which adds the socket for the " +
       "command `quorate`, and access for the dashboard.",
+    "typed/": "holds `replicated`, which adds the handler for remote clients.",
     "host/": "holds `startHost`, which adds the socket for the command `quorate`.",
     "thread/":
       "runs the member on a thread of its own. It holds that thread's program, and the " +
@@ -377,6 +383,7 @@ export const moduleLayers: ModuleLayers = {
 export const entryFiles: readonly string[] = [
   "index.ts",
   "internal.ts",
+  "connect.ts",
   "testing.ts",
   "main.ts",
   "main.tsx",

@@ -2,6 +2,7 @@
 //
 // The other entries (scripts/bundle/subpaths.ts names their files):
 //   quorate/client    `Client`: keys, members and status of a group, over HTTP
+//   quorate/connect   `connect`: the client of typed state, which also runs in a browser
 //   quorate/server    `createHttpServer`, `NodeMetrics`: a member that serves HTTP
 //   quorate/etcd      `createEtcdServer`, `importEtcd`: etcd's API over the store
 //   quorate/testing   free ports; disk, network and clock in memory; test suites for your own
@@ -31,7 +32,7 @@ export { refundRateLimit } from "./limiters/refund.ts";
 export { structured } from "@quorate/node";
 
 // Replicate your own state: as plain functions, or as a state machine over bytes.
-export { replicated } from "@quorate/node";
+export { replicated } from "./typed/replicated.ts";
 export { startReplica } from "./replica/start.ts";
 
 // Raft without I/O, for your own storage and transport.
@@ -40,7 +41,7 @@ export { emptyStorage, newConfChange, decodeConfChange, isJoint } from "@quorate
 
 // Many groups in one process, and shards over many hosts.
 export { startHost } from "./host/start.ts";
-export { backUpGroup, restoreGroup } from "@quorate/node";
+export { backUpGroup, recoverGroups, restoreGroup } from "@quorate/node";
 
 // What calls reject with.
 export { RaftError } from "@quorate/core";
@@ -159,12 +160,14 @@ export type {
 } from "@quorate/coordinate";
 
 // Typed state.
+export type { Replicated } from "./typed/replicated.ts";
+export type { Handler, HandlerCall, HandlerOptions, HandlerSource } from "@quorate/server/internal";
 export type {
-  Replicated,
   ReplicatedCalls,
   ReplicatedOptions,
   ReplicatedQuery,
   ReplicatedReplica,
+  ReplicatedWatches,
   StateChange,
   StateFunctions,
   StateMachineMaker,
@@ -179,6 +182,7 @@ export type {
   DurableSnapshots,
   DurableStateMachine,
   MemorySnapshots,
+  NewStateMachine,
   PinnedState,
 } from "@quorate/runtime";
 export type { Entry, LogIndex, NodeId, Term } from "@quorate/core";
@@ -199,8 +203,20 @@ export type { RaftOptions } from "@quorate/core";
 export type { HardState, Message, ReadState, Ready, Snapshot, Storage } from "@quorate/core";
 
 // Hosts of many groups.
-export type { HostOptions, RestoreGroupOptions } from "@quorate/node";
-export type { GroupOptions, Host, HostStatus, Shards, ShardsOptions } from "@quorate/host";
+export type {
+  HostOptions,
+  RecoveredGroup,
+  RecoverGroupsOptions,
+  RestoreGroupOptions,
+} from "@quorate/node";
+export type {
+  GroupOptions,
+  Host,
+  HostStatus,
+  Shards,
+  ShardsOptions,
+  StartedCopy,
+} from "@quorate/host";
 
 // Calling a replica.
 export type {

@@ -3,7 +3,8 @@
  * memory; suites that your own must pass.
  */
 export { fakeStore } from "./fake-store.ts";
-export { type TestGroup, testGroup } from "./test-group/group.ts";
+export type { ReplicaTestGroup, TestControls, TestGroup } from "./test-group/api.ts";
+export { testGroup } from "./test-group/test-group.ts";
 export type { TestGroupOptions } from "./test-group/options.ts";
 export {
   clockConformance,

@@ -25,6 +25,7 @@ export {
 } from "./api/coordination.ts";
 export { apiErrorOf, errorJson } from "./api/error.ts";
 export { checkKey, idempotencyOf, sealHeader } from "./api/idempotency.ts";
+export { eventStreamType } from "./api/event-parser.ts";
 export { JsonFields } from "./api/json-fields.ts";
 export { decodeKey, encodeKey } from "./api/key-path.ts";
 export { jsonBytesMax, keyBytesMax, valueBytesMax } from "./api/limits.ts";
@@ -78,16 +79,23 @@ export {
 export {
   batchEvents,
   endEvent,
-  eventStreamType,
   parseEventId,
   progressEvent,
   watchEndEvent,
   type WatchPosition,
 } from "./api/store/watch-events.ts";
 export { decodeWatchList, encodeWatchList, watchIn } from "./api/store/watch-list.ts";
+export {
+  decodeCall,
+  decodeWatchedCalls,
+  type SentCall,
+  typedPaths,
+  watchCountMax,
+} from "./api/typed.ts";
 export { userIn } from "./api/user.ts";
 export type { ClientReadOptions } from "./calls/client.ts";
 export { checkToken, loginHeader } from "./calls/credentials.ts";
+export { sessionTtlMs } from "./calls/session.ts";
 export { networkScope } from "./calls/scope.ts";
 export { followingFiles } from "./calls/renewal.ts";
 export { UsableTls } from "./calls/tls.ts";
@@ -106,7 +114,7 @@ export {
 export { directoryOf, endpointIn } from "./calls/dir.ts";
 export { memberSocketIn } from "./calls/directory-socket.ts";
 export { SilenceError } from "./calls/exchange.ts";
-export { parseEndpoint } from "./calls/endpoint-choice.ts";
+export { parseEndpoint } from "./calls/endpoint.ts";
 export {
   decodeLease,
   decodeLeases,

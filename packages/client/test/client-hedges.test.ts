@@ -4,7 +4,8 @@ import type { RaftError } from "@quorate/core";
 import { afterEach, expect, test } from "vitest";
 import { withStoppedClock } from "../../node/test/stopped-clock.ts";
 import { until } from "../../node/test/until.ts";
-import { ClientRequests, type RequestPolicy } from "../src/calls/requests.ts";
+import { ClientRequests } from "../src/calls/requests.ts";
+import type { RequestPolicy } from "../src/calls/retrying.ts";
 import { Timeout } from "../src/calls/timeout.ts";
 import { atEnd, cleanUp, failure, stranger } from "./client-fixture.ts";
 

@@ -5,7 +5,7 @@ import { longTest, sized } from "../../../scripts/suite/effort.ts";
 import { withStoppedClock } from "../../node/test/stopped-clock.ts";
 import { ClientConnections } from "../src/calls/connections.ts";
 import { EndpointChoice } from "../src/calls/endpoint-choice.ts";
-import { exchange } from "../src/calls/exchange.ts";
+import { exchange, httpTransport } from "../src/calls/exchange.ts";
 import { atEnd, cleanUp, client, failure, node, stranger } from "./client-fixture.ts";
 import { until } from "../../node/test/until.ts";
 
@@ -112,7 +112,7 @@ test("a call is not kept from a node because another call avoids it", async () =
   const silent = new URL(await stranger(() => {}));
   const connections = new ClientConnections({}, 1000);
   atEnd(async () => connections.close());
-  const choice = new EndpointChoice([ready, silent], connections);
+  const choice = new EndpointChoice([ready, silent], httpTransport(connections));
   await withStoppedClock(async (advance) => {
     const avoiding = choice.find("ready", { timeoutMs: 5000, avoid: ready, isLeaving: true });
     expect(await choice.find("ready", { timeoutMs: 5000, avoid: undefined })).toEqual({

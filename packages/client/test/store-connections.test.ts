@@ -9,6 +9,7 @@ import { until } from "../../node/test/until.ts";
 import { connected, group, served } from "../../server/test/served-store.ts";
 import { Batches } from "../src/calls/batches.ts";
 import { ClientConnections } from "../src/calls/connections.ts";
+import { httpTransport } from "../src/calls/exchange.ts";
 import { Balancer } from "./balancer.ts";
 import { atEnd, cleanUp, deadEnd, stranger } from "./client-fixture.ts";
 
@@ -159,7 +160,7 @@ test("calls that wait long hold up others only for a moment", async () => {
   const endpoint = new URL(await stranger((_, response) => held.push(response)));
   const connections = new ClientConnections({}, 1000);
   atEnd(() => connections.close());
-  const batches = new Batches(connections);
+  const batches = new Batches(httpTransport(connections));
   const call = { endpoint, method: "GET", path: "/", timeoutMs: 60_000 } as const;
   await withStoppedClock(async (advance) => {
     const replies = numbers(5).map(() => batches.exchange(call));

@@ -40,8 +40,13 @@ export {
 } from "./forming/unused-variables.ts";
 export { discoverOptionsIn, noBackups, secretIn } from "./forming/variables.ts";
 export { checkLocalOffPlatform, isUndeployed, platformOf } from "./forming/platforms.ts";
-export { backUpGroup, restoreGroup } from "./host/group-backups.ts";
-export type { HostOptions, RestoreGroupOptions } from "./host/options.ts";
+export { backUpGroup, recoverGroups, restoreGroup } from "./host/group-backups.ts";
+export type {
+  HostOptions,
+  RecoveredGroup,
+  RecoverGroupsOptions,
+  RestoreGroupOptions,
+} from "./host/options.ts";
 export {
   findGroupFiles,
   readBackupFolder,
@@ -61,6 +66,7 @@ export { parsePeerAddress, type TcpLimits, type TcpNetworkOptions } from "./netw
 export { TcpNetwork } from "./network/tcp.ts";
 export { jobPlatform } from "./platform/jobs.ts";
 export { memberProcesses } from "./platform/processes.ts";
+export { openMemberFolder } from "./disk/machine-folder.ts";
 export { replicated } from "./platform/replicated.ts";
 export { guestStore, storePlatform } from "./platform/store.ts";
 export {

@@ -10,11 +10,13 @@ export {
   type InnerReplica,
   type LocalCopy,
   type Observe,
+  onClockOf,
   retryingTimeoutMsOf,
+  type Simulated,
 } from "./inner/replica.ts";
 export { version } from "./inner/version.ts";
 export type { BufferPort } from "./api/buffers.ts";
-export { fileCheckMs, type FileTrouble } from "./api/file-watch.ts";
+export { fileCheckMs, type FileTrouble, machineFolderName } from "./api/file-watch.ts";
 export { deservesNotice, ranked } from "./api/finding.ts";
 export { type IdlePoint, isSamePoint, type Liveness } from "./api/liveness.ts";
 export { idOf, wishKinds } from "./api/member-wish.ts";
@@ -124,10 +126,14 @@ export {
 } from "./options/replica.ts";
 export { type ArgumentSchema, issuesText } from "./options/schema.ts";
 export {
+  checkGiven,
   checkStateMachine,
+  type GivenMachine,
   isMaker,
+  isSingle,
   machineFrom,
   makersKeepingNoCommands,
+  type NewStateMachine,
   type StateMachineMaker,
 } from "./options/state-machine.ts";
 export { applyAsPromised } from "./state/lent-commands.ts";
@@ -144,6 +150,12 @@ export {
   encodeEntriesResponse,
   encodeEntriesRequest,
 } from "./start/serve-entries.ts";
+export {
+  type MachineFolder,
+  type MachinePlace,
+  type MadeMachine,
+  makeMachine,
+} from "./start/made-machine.ts";
 export { type LogContent, writeLog } from "./start/write-log.ts";
 export { CallQueue } from "./queues/call-queue.ts";
 export { OverloadReporter } from "./queues/overload-reporter.ts";

@@ -11,6 +11,15 @@ export type { MetricsOptions } from "./metrics/options.ts";
 export { relayTo, relayToOperate } from "./mount/relay.ts";
 export type { HostChange, HostsAnswer } from "./operation/host-requests.ts";
 export { createHostServer, createOperationServer } from "./operation/server.ts";
+export type { UntypedCall } from "./typed/calls.ts";
+export { TypedHandler } from "./typed/handler.ts";
+export {
+  checkHandler,
+  type Handler,
+  type HandlerCall,
+  type HandlerOptions,
+  type HandlerSource,
+} from "./typed/options.ts";
 export { GroupOverview } from "./overview/overview.ts";
 
 // For fuzz/.
@@ -18,6 +27,7 @@ export { decodeChange, decodeSnapshotRequest, decodeTransfer } from "./http/admi
 export { clientAddressOf } from "./http/admission/client-address.ts";
 export { decodeHostReport } from "./hosts/report.ts";
 export { decodeHostChange, decodeRestoreHead } from "./operation/host-requests.ts";
+export { decodeArguments } from "./typed/values.ts";
 export { conditionsOf } from "./http/conditions.ts";
 export { partOf } from "./http/range.ts";
 export { parseLogin } from "./http/admission/login.ts";

@@ -239,6 +239,10 @@ export class MemoryReplica implements KvReplica {
     this.state = { state: "closed" };
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
   async #change(wish: MemberWish, options: ChangeOptions = {}): Promise<MembersView> {
     this.wishes.push(wish);
     this.lastChange = options;

@@ -1,18 +1,28 @@
 // What other packages of this repository use. What users may import is in packages/app/src/index.ts.
 export type { StateMachineMaker } from "@quorate/runtime";
 export type { StatePath } from "./drafts/transaction.ts";
-export type { ReplicatedReplica } from "./machine/caller.ts";
+export { argumentsOf, ownArguments } from "./machine/arguments.ts";
+export type { Caller, ReplicatedReplica, SessionPlace } from "./machine/caller.ts";
+export { type LiveAnswer, LiveQueries } from "./machine/live.ts";
 export { decodeTypedCommand, encodeTypedCommand } from "./machine/command.ts";
-export type { Platform, ReplicatedOptions, StateFunctions } from "./machine/definition.ts";
+export type {
+  ArgumentsOf,
+  Platform,
+  ReplicatedOptions,
+  StateFunctions,
+} from "./machine/definition.ts";
 export type { ReplicatedQuery } from "./machine/machine.ts";
 export {
   type Replicated,
   type ReplicatedCalls,
   replicatedOn,
+  type ReplicatedWatches,
+  type Servable,
   type StateChange,
 } from "./machine/replicated.ts";
 export { TypedRegistry } from "./machine/registry.ts";
-export { decodeTypedResult } from "./machine/result.ts";
+export { decodeTypedResult, type ErrorClass, errorClassesOf, valueOf } from "./machine/result.ts";
 export { readImage, readSaved } from "./machine/snapshot.ts";
 export { decodeData } from "./values/decoder.ts";
 export { encodeData } from "./values/encoder.ts";
+export { contentsOf, isObject, kindOf } from "./values/plain.ts";

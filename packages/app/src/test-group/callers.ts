@@ -52,6 +52,11 @@ export class Callers {
     return passing.finally(this.#wait(this.#storage.getStore()));
   }
 
+  /** Lets `call` to the replica of `process` move the time, if it has to. */
+  attend<T>(process: TestProcess, call: Promise<T>): Promise<T> {
+    return this.#settle(process, this.#newGroupWait(process), call);
+  }
+
   /** Calls a method of `store`, which is a view of that of `process`. */
   call(
     process: TestProcess,
@@ -104,9 +109,9 @@ export class Callers {
     return Object.assign(settled, { watch });
   }
 
-  #settle(process: TestProcess, groupWait: GroupWait, call: Promise<unknown>): Promise<unknown> {
+  #settle<T>(process: TestProcess, groupWait: GroupWait, call: Promise<T>): Promise<T> {
     groupWait.begin();
-    const settled: Promise<unknown> = Promise.race([call, groupWait.stuck]).finally(() => {
+    const settled: Promise<T> = Promise.race([call, groupWait.stuck]).finally(() => {
       groupWait.onSettled();
       // A process that has crashed has no unhandled rejections.
       if (process.hasCrashed) settled.catch(ignoreError);

@@ -168,7 +168,7 @@ export class Driver {
   /** How far the calls may move the time, or how long they wait before that. */
   #want(): { readonly limit: number; readonly restMs: number } {
     const { majority } = this.#instances;
-    const isHeld = majority.some(({ activities }) => activities.workingSince !== undefined);
+    const isHeld = majority.some(({ activities }) => activities?.workingSince !== undefined);
     let restMs = Infinity;
     for (const [{ process, lockTimeoutMs = 0, onStuck }, { at, realAt }] of this.#calls) {
       if (process.clock.isPaused) onStuck?.();
@@ -207,7 +207,7 @@ export class Driver {
     if (this.#real.now() - busy.realAt < this.#settings.workWaitMs) return;
     this.#busy = undefined;
     const message =
-      "no time can pass, since calls of the stores follow one another without a pause: await " +
+      "no time can pass, since calls of the group follow one another without a pause: await " +
       "group.sleep in a loop that does not end, and raise workWaitMs for one that does";
     throw new RaftError("deadline_exceeded", message);
   }

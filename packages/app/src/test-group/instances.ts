@@ -5,7 +5,7 @@ import { LoopbackHub } from "@quorate/runtime/testing";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { ProcessClock, type Timeline } from "./clock.ts";
 import type { GroupSettings } from "./options.ts";
-import { TestProcess } from "./process.ts";
+import type { ProcessPlan, TestProcess } from "./process.ts";
 import { skip } from "./skip.ts";
 
 /**
@@ -24,7 +24,7 @@ interface Place {
 }
 
 /** The processes of a group, the network between them, and what happens to both as time passes. */
-export class Instances {
+export class Instances<Process extends TestProcess = TestProcess> {
   /** Hears when the process of an instance has ended. */
   onEnded: (process: TestProcess) => void = () => {};
   /** For what belongs to no process. */
@@ -35,7 +35,7 @@ export class Instances {
   readonly #hub: LoopbackHub;
   readonly #places: readonly Place[];
   /** The latest of each instance. */
-  readonly #processes: TestProcess[] = [];
+  readonly #processes: Process[] = [];
   readonly #windingUp = new Set<ProcessClock>();
   readonly #lastingWarnings = new Alerts();
   /** When a process last began, ended, or had a fault or the end of one. */
@@ -68,14 +68,14 @@ export class Instances {
     return joined.length > count / 2 ? joined : [];
   }
 
-  processOf(instance: number): TestProcess {
+  processOf(instance: number): Process {
     return at(this.#processes, instance);
   }
 
   /** Starts a process on the disk of `instance`. Its predecessor must have ended. */
-  async start(instance: number): Promise<void> {
+  async start(instance: number, newProcess: (plan: ProcessPlan) => Process): Promise<void> {
     const place = at(this.#places, instance);
-    const process: TestProcess = new TestProcess({
+    const process: Process = newProcess({
       instance,
       run: place.runCount++,
       voters: this.#places.map((_, other) => other + 1),

@@ -1,17 +1,17 @@
 import { hooksKey, hooksOf, type Store } from "@quorate/coordinate";
 import { type Callers, callOn } from "./callers.ts";
-import type { TestProcess } from "./process.ts";
+import type { StoreProcess } from "./store-process.ts";
 
 /**
  * A store that outlasts restarts: each call goes to the process that is `current`, with `format` if given.
  */
 export function lastingStore(
   callers: Callers,
-  current: () => TestProcess,
+  current: () => StoreProcess,
   format: readonly unknown[] = ["json"],
 ): Store {
-  const views = new WeakMap<TestProcess, unknown>();
-  const viewOf = (process: TestProcess): unknown => {
+  const views = new WeakMap<StoreProcess, unknown>();
+  const viewOf = (process: StoreProcess): unknown => {
     if (!views.has(process)) views.set(process, callOn(process.store, "as", format));
     return views.get(process);
   };

@@ -83,6 +83,7 @@ export function settingsOf(options: TestGroupOptions): GroupSettings {
       workWaitMs: "whole",
       onTime: "other",
       onError: "other",
+      stateMachine: "other",
     });
     const { instances = 3, now = "2030-01-01", seed = 1, workWaitMs, onTime } = options;
     checkWhole("instances", instances, 1, 9);

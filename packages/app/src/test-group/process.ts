@@ -1,14 +1,14 @@
+import { type NodeId, SeededRandom } from "@quorate/core";
+import type { Warn } from "@quorate/node";
 import {
-  type Processes,
-  runMember,
-  type Store,
-  storeOverMember,
-  type StoreProgram,
-} from "@quorate/coordinate";
-import { assert, ignoreError, type NodeId, SeededRandom } from "@quorate/core";
-import { jobPlatform, storePlatform, type Warn } from "@quorate/node";
-import { type Network, openReplica, type Receiver, type Replica } from "@quorate/runtime";
-import type { Activities, KvAnswer, KvQuery, StoreMember } from "@quorate/store";
+  type Companion,
+  type Network,
+  openReplica,
+  type Receiver,
+  type Replica,
+  type StateMachine,
+} from "@quorate/runtime";
+import type { Activities, StoreMember } from "@quorate/store";
 import type { MemoryDisk } from "@quorate/wal/testing";
 import type { ProcessClock } from "./clock.ts";
 
@@ -24,84 +24,67 @@ export interface ProcessPlan {
   readonly disk: MemoryDisk;
   readonly network: Network;
   readonly warn: Warn;
-  /** Called once, when its store has closed or it has crashed. */
+  /** Called once, when its replica has closed or it has crashed. */
   readonly onEnded: () => void;
 }
 
-/** The member of an instance, and the `Store` over it. */
-type Opened = Awaited<ReturnType<typeof runMember>> & { readonly store: Store };
-
-/** One run of an instance: what `openStore` makes, on ports in memory. */
-export class TestProcess {
+/** One run of an instance: a replica on ports in memory, and what its program has around that. */
+export abstract class TestProcess {
   readonly instance: number;
   readonly clock: ProcessClock;
-  readonly #plan: ProcessPlan;
-  #opened: Opened | undefined;
+  abstract readonly replica: Replica<never, unknown>;
+  abstract readonly hasEnded: boolean;
+  protected readonly plan: ProcessPlan;
+  protected readonly random: SeededRandom;
   #hasCrashed = false;
 
   constructor(plan: ProcessPlan) {
-    this.#plan = plan;
+    this.plan = plan;
     this.instance = plan.instance;
     this.clock = plan.clock;
+    this.random = new SeededRandom(plan.seed, 16 * plan.run + plan.instance);
   }
 
-  get member(): StoreMember {
-    return this.#parts.member;
+  /** Undefined unless the process has a store. */
+  get member(): StoreMember | undefined {
+    return undefined;
   }
 
-  get activities(): Activities {
-    return this.#parts.activities;
-  }
-
-  get store(): Store {
-    return this.#parts.store;
-  }
-
-  get replica(): Replica<KvQuery, KvAnswer> {
-    return this.#parts.replica;
-  }
-
-  get hasEnded(): boolean {
-    return this.#opened?.stopped.aborted === true;
+  get activities(): Activities | undefined {
+    return undefined;
   }
 
   get hasCrashed(): boolean {
     return this.#hasCrashed;
   }
 
-  async open(): Promise<void> {
-    const { instance, run, seed, clock } = this.#plan;
-    const random = new SeededRandom(seed, 16 * run + instance);
-    const warn = this.#warn;
-    const jobs = { ...jobPlatform(), process: `instance-${instance}`, print: warn };
-    const ports = {
-      platform: storePlatform({ clock, random, warn, jobs, processes: processesOf(instance, run) }),
-      uptime: { boot: instance + 1, ms: () => clock.now() },
-      // Members with the same application close without waiting for each other's signals.
-      applicationId: 1,
-      // The timer of that watch would keep the clock from skipping more than 30 s at once.
-      watchesJobs: false,
-    };
-    const running = await runMember(ports, (program) => this.#start(program, random));
-    this.#opened = { ...running, store: await storeOverMember(ports, running) };
-  }
+  abstract open(): Promise<void>;
+
+  /** Ends the process as a deploy does, and resolves once it holds nothing. Safe to call after a crash. */
+  abstract close(): Promise<void>;
 
   /**
    * Imitates a crash. Call this once the process can reach neither the others nor the disk of its
-   * successor. Running code cannot be killed, so the store is closed, which tells that code to end.
+   * successor. Running code cannot be killed, so everything is closed, which tells that code to end.
    */
   crash(): void {
     if (this.hasEnded) return;
     this.#hasCrashed = true;
-    void this.store.close().catch(ignoreError);
-    this.#parts.abort();
-    this.#plan.onEnded();
+    this.abort();
+    this.plan.onEnded();
     void this.replica.close();
     this.clock.resume();
   }
 
-  async #start(program: StoreProgram, random: SeededRandom): Promise<Pick<Opened, "replica">> {
-    const { instance, voters, clock, disk, network, onEnded } = this.#plan;
+  /** Tells the program around the replica that its process has crashed. */
+  protected abstract abort(): void;
+
+  protected async openReplica<Query, Answer>(program: {
+    readonly stateMachine: StateMachine<Query, Answer>;
+    readonly companion: Companion<Query, Answer>;
+  }): Promise<Replica<Query, Answer>> {
+    const { random } = this;
+    const { instance, voters, clock, disk, network, onEnded } = this.plan;
     const stop = (): void => {
       program.companion.stop();
       if (!this.#hasCrashed) onEnded();
@@ -120,28 +103,12 @@ export class TestProcess {
       reserveBytes: 0,
       flightRecorderBytes: 0,
     });
-    replica.subscribe((event) => event.kind === "failed" && this.#warn(event.error));
-    return { replica };
+    replica.subscribe((event) => event.kind === "failed" && this.warn(event.error));
+    return replica;
   }
 
-  get #parts(): Opened {
-    assert(this.#opened !== undefined, "a process is used only once it is open");
-    return this.#opened;
-  }
-
-  readonly #warn: Warn = (error, job) => {
-    if (!this.#hasCrashed) this.#plan.warn(error, job);
-  };
-}
-
-/** Each instance has a machine of its own, so it can prove the end only of its own earlier runs. */
-function processesOf(instance: number, run: number): Processes {
-  const self = `${instance}:${run}`;
-  return {
-    self,
-    isGone: (other) => other !== self && other.startsWith(`${instance}:`),
-    isVisible: () => false,
-    knowsEarlierRuns: true,
+  protected readonly warn: Warn = (error, job) => {
+    if (!this.#hasCrashed) this.plan.warn(error, job);
   };
 }
 

@@ -21,7 +21,7 @@ export interface Scene {
  * renewed. Returns false, and does nothing, unless that is after the `next` timer.
  */
 export function skip({ timeline, running, majority }: Scene, next: number, limit: number): boolean {
-  const renewals = majority.flatMap(({ member }) => skippedRenewalsOf(member) ?? []);
+  const renewals = majority.flatMap(({ member }) => (member && skippedRenewalsOf(member)) ?? []);
   const routines: Routine[] = [];
   const kept = new Set<string>();
   let end = limit;

@@ -1,6 +1,7 @@
 import type { Store } from "@quorate/coordinate";
 import { expect, onTestFinished } from "vitest";
-import { type TestGroup, testGroup } from "../../src/test-group/group.ts";
+import type { TestGroup } from "../../src/test-group/api.ts";
+import { testGroup } from "../../src/test-group/test-group.ts";
 import type { TestGroupOptions } from "../../src/test-group/options.ts";
 
 /** In milliseconds. */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { testGroup } from "../../src/test-group/group.ts";
+import { testGroup } from "../../src/test-group/test-group.ts";
 import { open } from "./groups.ts";
 
 describe("wrong input", () => {

@@ -1,7 +1,6 @@
 // The way back from the loss of two of three hosts, as the guide to many groups describes it.
-import { copyFileSync, writeFileSync } from "node:fs";
+import { copyFileSync } from "node:fs";
 import { join } from "node:path";
-import { freePorts } from "quorate/testing";
 import { expect, test } from "vitest";
 import { emptyProject, savedBlock } from "../../../../scripts/manual/project.ts";
 import { testProcesses } from "../../../../scripts/processes/of-test.ts";
@@ -25,23 +24,14 @@ test("the groups of the one host that is left are restored into new hosts, with 
   );
 
   const folder = emptyProject(processes);
-  writeFileSync(join(folder, "groups.json"), await old.succeed(1, "group", "list", "--json"));
   await old.stop(1, "SIGKILL");
-  const [port] = await freePorts(1);
-  const edit = (code: string): string => code.replace(":7001", `:${port}`);
-  const program = savedBlock("docs/guides/groups.md", "recover.ts", folder, { edit });
+  const program = savedBlock("docs/guides/groups.md", "recover.ts", folder);
   copyFileSync(join(example, "wallet.ts"), join(folder, "wallet.ts"));
   const recovery = processes.node([program, old.dataDirOf(1)], { cwd: folder });
   expect((await recovery.exited).status, recovery.output).toBe(0);
 
   const fresh = await Wallets.start(3);
-  for (const line of recovery.stdout.trim().split("\n")) {
-    const words = line.split(" ").slice(1);
-    await fresh.succeed(
-      1,
-      ...words.map((word) => (word.endsWith(".qsnap") ? join(folder, word) : word)),
-    );
-  }
+  await fresh.succeed(1, "snapshot", "restore", join(folder, "recovered"), "--all");
   for (const [tenant, keys] of old.acknowledged()) {
     expect(keys).toHaveLength(2);
     fresh.expectOf(tenant, keys);

@@ -1,4 +1,5 @@
 import { JsonFields } from "./json-fields.ts";
+import { utf8 } from "./utf8.ts";
 
 /** Where batches are posted. */
 export const batchPath = "/v1/batch";
@@ -32,9 +33,9 @@ export function encodeBatch(requests: readonly BatchedRequest[]): Uint8Array {
     method,
     path,
     headers,
-    body: body.length === 0 ? undefined : Buffer.from(body).toString(),
+    body: body.length === 0 ? undefined : utf8.decode(body),
   }));
-  return Buffer.from(JSON.stringify({ requests: items }));
+  return utf8.encode(JSON.stringify({ requests: items }));
 }
 
 /** The requests in the body of a batch. Throws `invalid_argument` or `too_large`. */
@@ -70,7 +71,7 @@ export function answerEvent({ request, status, isReplay, json }: BatchedAnswer):
 }
 
 /** The answer in the data of such an event. Throws `invalid_argument`. */
-export function decodeBatchedAnswer(data: Uint8Array): BatchedAnswer {
+export function decodeBatchedAnswer(data: Uint8Array | string): BatchedAnswer {
   const fields = JsonFields.parse(data);
   return {
     request: fields.count("request"),

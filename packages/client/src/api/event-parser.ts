@@ -1,10 +1,13 @@
 import { ApiError } from "./error.ts";
 
+/** The content type of server-sent events. */
+export const eventStreamType = "text/event-stream";
+
 /** A server-sent event. */
 export interface ServerEvent {
   readonly name: string;
   readonly id: string;
-  /** One character per byte. */
+  /** In the characters of the chunks. */
   readonly data: string;
 }
 
@@ -21,7 +24,7 @@ export class EventParser {
   }
 
   /**
-   * Takes the next chunk of the response, with one character per byte, and returns the events that
+   * Takes the next chunk of the response, as text or with one character per byte, and returns the events that
    * it completes. Throws `invalid_argument` if an event is too long.
    */
   push(chunk: string): readonly ServerEvent[] {
@@ -52,4 +55,13 @@ export class EventParser {
     this.#bytes = 0;
     return data === undefined ? undefined : { name, id, data };
   }
+}
+
+/** For each chunk of a response, the events that it completes. Throws as `EventParser.push` does. */
+export async function* eventsIn(
+  chunks: AsyncIterable<Uint8Array>,
+  eventBytesMax: number,
+): AsyncGenerator<readonly ServerEvent[], void> {
+  const [parser, decoder] = [new EventParser(eventBytesMax), new TextDecoder()];
+  for await (const chunk of chunks) yield parser.push(decoder.decode(chunk, { stream: true }));
 }

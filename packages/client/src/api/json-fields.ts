@@ -1,4 +1,3 @@
-import { isUtf8 } from "node:buffer";
 import { shown } from "@quorate/core";
 import type { ByteString } from "@quorate/store";
 import {
@@ -15,6 +14,7 @@ import {
 } from "@quorate/wire";
 import { ApiError } from "./error.ts";
 
+const strictDecoder = new TextDecoder("utf-8", { fatal: true });
 const anyList = listOf(anything);
 const objectOrList: Shape<object> = (value, name) =>
   Array.isArray(value) ? value : anyObject(value, name);
@@ -34,11 +34,10 @@ export class JsonFields {
     this.#path = path;
   }
 
-  /** Parses the object in `bytes`; it has no fields if they are empty. Throws `invalid_argument`. */
-  static parse(bytes: Uint8Array): JsonFields {
-    if (bytes.length === 0) return new JsonFields(new Map(), "");
-    if (!isUtf8(bytes)) refuse("the body is not JSON");
-    const json = new TextDecoder().decode(bytes);
+  /** Parses the object in `body`; it has no fields if that is empty. Throws `invalid_argument`. */
+  static parse(body: Uint8Array | string): JsonFields {
+    if (body.length === 0) return new JsonFields(new Map(), "");
+    const json = typeof body === "string" ? body : textOf(body);
     return JsonFields.of(decodeJson(json, "the body", anything, refuse), "");
   }
 
@@ -136,6 +135,14 @@ export class JsonFields {
     const value = this.#fields.get(name) ?? undefined;
     this.#fields.delete(name);
     return value === undefined ? undefined : checkShape(value, this.#path + name, shape, refuse);
+  }
+}
+
+function textOf(bytes: Uint8Array): string {
+  try {
+    return strictDecoder.decode(bytes);
+  } catch {
+    return refuse("the body is not JSON");
   }
 }
 

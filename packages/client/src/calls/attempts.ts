@@ -1,4 +1,3 @@
-import { setTimeout as delay } from "node:timers/promises";
 import {
   type Backoff,
   backoffMs,
@@ -11,7 +10,7 @@ import {
 import { ApiError } from "../api/error.ts";
 import { RequestSignal } from "../api/request-signal.ts";
 import type { Choice, EndpointChoice } from "./endpoint-choice.ts";
-import type { Exchange, Reply } from "./exchange.ts";
+import type { Exchange, Reply, Transport } from "./transport.ts";
 import type { EndpointLoad } from "./load.ts";
 import { type ClientRequest, isRead, isRepeatable, type Served } from "./request.ts";
 
@@ -27,11 +26,11 @@ export const overloadErrors: WeakSet<ApiError> = new WeakSet();
 
 /** What attempts need of their client. */
 export interface AttemptDeps {
+  readonly transport: Transport;
   readonly choice: EndpointChoice;
   readonly load: EndpointLoad;
   /** Makes one attempt, which is overdue after `attemptMs`. Resolves with the answer or the error. */
   send(call: ClientRequest & Exchange, attemptMs: number): Promise<Reply | ApiError>;
-  isClosed(): boolean;
   /** Hears of every attempt that fails or is overdue. */
   onFailure(reason: string): void;
   /** Hears once that the call goes on trying. */
@@ -112,16 +111,14 @@ export class RequestAttempts {
         this.#deps.onRetry(this.#failed?.reason ?? "", Math.ceil(this.#scope.leftMs));
         isTold = true;
       }
-      // A test runner's fake timers would stop a `Timeout`, and importing `UnfakedClock` would make a
-      // client load the code of a replica.
-      await delay(pauseMs * (0.5 + Math.random() / 2));
+      await this.#deps.transport.sleep(pauseMs * (0.5 + Math.random() / 2));
     }
   }
 
   /** Why there is no further attempt after `pauseMs`; undefined if there is one. */
   #reasonToEnd(pauseMs: number): string | undefined {
     if (this.#ending.aborted) return "aborted by the caller";
-    if (this.#deps.isClosed()) return "the client was closed";
+    if (this.#deps.transport.isClosed()) return "the client was closed";
     // A write that an overloaded group took at the last moment would end with an unknown outcome.
     const marginMs = this.#isBusy ? this.#scope.timeoutMs * leftShareMin : 0;
     return this.#scope.isOverdue(pauseMs + marginMs) ? this.#failed?.reason : undefined;
@@ -232,7 +229,7 @@ export class RequestAttempts {
 
   #note(endpoint: URL | undefined, reason: string, isLeaving = false): void {
     this.#failed = { endpoint, reason, isLeaving };
-    if (!this.#ending.aborted && !this.#deps.isClosed()) this.#deps.onFailure(reason);
+    if (!this.#ending.aborted && !this.#deps.transport.isClosed()) this.#deps.onFailure(reason);
   }
 }
 

@@ -1,11 +1,17 @@
 import { whenAborted } from "@quorate/runtime";
 import { batchCountMax, batchPath, decodeBatchedAnswer, encodeBatch } from "../api/batch.ts";
-import { EventParser } from "../api/event-parser.ts";
+import { eventsIn } from "../api/event-parser.ts";
 import { RequestSignal } from "../api/request-signal.ts";
-import type { ClientConnections, Lane } from "./connections.ts";
-import { exchange, type Exchange, ExchangeError, type Reply } from "./exchange.ts";
 import { bodyBytesUsual, lacksResource, OldServers, resultBytesMax } from "./request.ts";
 import { Timeout } from "./timeout.ts";
+import {
+  type Exchange,
+  ExchangeError,
+  type Lane,
+  type Reply,
+  type Transport,
+} from "./transport.ts";
+import { utf8 } from "../api/utf8.ts";
 
 /** How many connections a lane uses at once, and how many if their answers keep others waiting. */
 const connectionCountUsual = 4;
@@ -20,11 +26,11 @@ const batchMsMax = 2 ** 31 - 1;
  * is. Those that have to wait leave together, as one batch.
  */
 export class Batches {
-  readonly #connections: ClientConnections;
+  readonly #transport: Transport;
   readonly #queues = new Map<string, Queue>();
 
-  constructor(connections: ClientConnections) {
-    this.#connections = connections;
+  constructor(transport: Transport) {
+    this.#transport = transport;
   }
 
   /** As `exchange`, but `timeoutMs` includes the wait for a connection. */
@@ -33,7 +39,7 @@ export class Batches {
     const name = `${lane} ${endpoint.origin}`;
     let queue = this.#queues.get(name);
     if (queue === undefined) {
-      queue = new Queue(this.#connections, endpoint, lane);
+      queue = new Queue(this.#transport, endpoint, lane);
       this.#queues.set(name, queue);
     }
     return queue.send(call);
@@ -96,7 +102,7 @@ class Waiting {
 
 /** The requests of one lane to one endpoint. */
 class Queue {
-  readonly #connections: ClientConnections;
+  readonly #transport: Transport;
   readonly #endpoint: URL;
   readonly #lane: Lane;
   readonly #waiting = new Set<Waiting>();
@@ -104,8 +110,8 @@ class Queue {
   #busyCount = 0;
   #timeout: Timeout | undefined;
 
-  constructor(connections: ClientConnections, endpoint: URL, lane: Lane) {
-    this.#connections = connections;
+  constructor(transport: Transport, endpoint: URL, lane: Lane) {
+    this.#transport = transport;
     this.#endpoint = endpoint;
     this.#lane = lane;
   }
@@ -113,7 +119,7 @@ class Queue {
   send(call: Exchange): Promise<Reply> {
     const isFree = this.#busyCount < connectionCountUsual || this.#oldServers.areKnown;
     if (isFree || call.signal?.aborted === true) {
-      return this.#occupy(exchange(this.#connections, call));
+      return this.#occupy(this.#transport.exchange(call));
     }
     const request: Waiting = new Waiting(call, () => {
       this.#waiting.delete(request);
@@ -189,7 +195,7 @@ class Queue {
       else {
         const { call, headers } = first;
         const rest = { timeoutMs: batchMsMax, wholeMs: undefined, signal: unwanted };
-        first.end(await exchange(this.#connections, { ...call, headers, ...rest }));
+        first.end(await this.#transport.exchange({ ...call, headers, ...rest }));
       }
     } catch (error) {
       const failure =
@@ -201,10 +207,10 @@ class Queue {
   }
 
   async #batch(requests: readonly Waiting[], signal: RequestSignal): Promise<void> {
-    const items = requests.map(({ call: { method, path, body = Buffer.of() }, headers }) => {
+    const items = requests.map(({ call: { method, path, body = new Uint8Array(0) }, headers }) => {
       return { method, path, headers, body };
     });
-    const reply = await exchange(this.#connections, {
+    const reply = await this.#transport.exchange({
       endpoint: this.#endpoint,
       lane: this.#lane,
       method: "POST",
@@ -229,16 +235,12 @@ class Queue {
     }
     if (signal.aborted) stream.destroy();
     else whenAborted(signal, () => stream.destroy());
-    const parser = new EventParser(resultBytesMax);
-    const chunks: AsyncIterable<string> = stream.setEncoding("latin1");
-    for await (const chunk of chunks) {
-      for (const { data } of parser.push(chunk)) {
-        const { status, isReplay, json, ...answer } = decodeBatchedAnswer(
-          Buffer.from(data, "latin1"),
-        );
+    for await (const events of eventsIn(stream, resultBytesMax)) {
+      for (const { data } of events) {
+        const { status, isReplay, json, ...answer } = decodeBatchedAnswer(data);
         const request = requests[answer.request];
         const headers = isReplay ? { "x-quorate-replayed": "true" } : {};
-        request?.end({ method: request.call.method, status, headers, body: Buffer.from(json) });
+        request?.end({ method: request.call.method, status, headers, body: utf8.encode(json) });
       }
     }
     if (requests.some(({ isOver }) => !isOver)) {

@@ -19,7 +19,7 @@ import {
   decodeWritten,
   indexIn,
 } from "./decode.ts";
-import type { Reply } from "./exchange.ts";
+import type { Reply } from "./transport.ts";
 import { type ClientRequest, jsonBody } from "./request.ts";
 import { ClientRequests } from "./requests.ts";
 

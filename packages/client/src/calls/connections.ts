@@ -14,16 +14,7 @@ import { checkToken, type ClientCredentials, loginHeader } from "./credentials.t
 import { directoryOf } from "./dir.ts";
 import { presentOf } from "./renewal.ts";
 import { UsableTls } from "./tls.ts";
-
-/**
- * The queue in which a request waits for a connection. A request waits only behind those of its own
- * lane.
- *
- * A `hedge` repeats a request that is overdue, and a `probe` asks whether a node can serve. A
- * `stream` has a connection to itself, and its answer may never end. In `turn`, reads wait for the
- * turns of their updates.
- */
-export type Lane = "ordinary" | "urgent" | "hedge" | "probe" | "stream" | "turn";
+import type { Lane } from "./transport.ts";
 
 /** A request, without its body. */
 export interface RequestHead {

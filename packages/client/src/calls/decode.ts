@@ -20,7 +20,8 @@ import type { MembersAnswer, PlanAnswer, StepAnswer } from "../api/admin-answer.
 import { ApiError, type ApiErrorCode } from "../api/error.ts";
 import { JsonFields } from "../api/json-fields.ts";
 import type { NodeStatus } from "../api/node-status.ts";
-import type { Reply } from "./exchange.ts";
+import { utf8 } from "../api/utf8.ts";
+import type { Reply } from "./transport.ts";
 
 // The server may be of an earlier or a later version. The shapes of its long answers therefore demand
 // only the fields that the command line relies on, and pass all others on to the caller.
@@ -144,7 +145,7 @@ export function indexIn({ headers }: Pick<Reply, "headers">): LogIndex | undefin
  * `bad_answer`.
  */
 export function decodeRefusal(reply: Reply): ApiError {
-  const refusal = decodeJson(reply.body.toString(), "the body", refusalAnswer, () => undefined);
+  const refusal = decodeJson(utf8.decode(reply.body), "the body", refusalAnswer, () => undefined);
   if (refusal === undefined) return badAnswer(reply);
   const { code, message, ...details } = refusal;
   return new ApiError(code, message, { status: reply.status, ...details });
@@ -213,7 +214,7 @@ export function fromFields<T>(reply: Reply, take: (fields: JsonFields) => T): T 
 }
 
 function bodyOf<Value>(reply: Reply, shape: Shape<Value>): Value {
-  return decodeJson(reply.body.toString(), "the body", shape, () => {
+  return decodeJson(utf8.decode(reply.body), "the body", shape, () => {
     throw badAnswer(reply);
   });
 }

@@ -1,10 +1,8 @@
-import { ignoreError, shown } from "@quorate/core";
+import { ignoreError } from "@quorate/core";
 import type { CallOptions } from "@quorate/runtime";
 import { ApiError } from "../api/error.ts";
-import type { ClientConnections } from "./connections.ts";
-import { parseDirectoryEndpoint } from "./dir.ts";
-import { exchange, ExchangeError } from "./exchange.ts";
 import { networkScope } from "./scope.ts";
+import { ExchangeError, type Transport } from "./transport.ts";
 
 /** Which nodes can serve a call: those that know a leader, or all that are running. */
 export type Need = "ready" | "alive";
@@ -33,7 +31,7 @@ const probePaths: Record<Need, string> = { ready: "/readyz", alive: "/healthz" }
  */
 export class EndpointChoice {
   readonly #endpoints: readonly URL[];
-  readonly #connections: ClientConnections;
+  readonly #transport: Transport;
   /** The endpoint that calls go to; undefined until one was found. Only this class changes it. */
   current: URL | undefined;
   /** Searches in progress, by what is needed and which endpoint is avoided. */
@@ -45,10 +43,10 @@ export class EndpointChoice {
   readonly #probes = new Map<string, Promise<Verdict>>();
 
   /** Throws `invalid_argument` if there are no endpoints. */
-  constructor(endpoints: readonly URL[], connections: ClientConnections) {
+  constructor(endpoints: readonly URL[], transport: Transport) {
     if (endpoints.length === 0) throw new ApiError("invalid_argument", "there are no endpoints");
     this.#endpoints = endpoints;
-    this.#connections = connections;
+    this.#transport = transport;
     // With a single endpoint there is no choice, so it is never asked.
     if (endpoints.length === 1) this.current = endpoints[0];
   }
@@ -152,7 +150,7 @@ export class EndpointChoice {
     try {
       const times = { timeoutMs: probeTimeoutMs, wholeMs: probeWholeMs };
       const call = { endpoint, method: "GET", path, lane: "probe", ...times } as const;
-      const { status } = await exchange(this.#connections, call);
+      const { status } = await this.#transport.exchange(call);
       if (status !== 200) return { reason: `answered ${status}` };
       // Also if no search waits for it any longer.
       if (path === probePaths.ready) this.current ??= endpoint;
@@ -166,28 +164,3 @@ export class EndpointChoice {
 
 /** Whether a node can serve, and if not, why. */
 type Verdict = "serves" | { readonly reason: string };
-
-/**
- * Parses an endpoint. Throws `invalid_argument` unless it is `http://host:port`, `https://host:port` or
- * `dir:PATH`, and nothing more.
- */
-export function parseEndpoint(text: string): URL {
-  const url = parseDirectoryEndpoint(text) ?? urlOf(text);
-  const isHttp = url?.protocol === "http:" || url?.protocol === "https:";
-  if (isHttp && url.pathname === "/" && url.search === "" && url.hash === "") {
-    return url;
-  }
-  throw new ApiError(
-    "invalid_argument",
-    `endpoint is ${shown(text)}, must be http://host:port, https://host:port, or dir:PATH for a data directory`,
-  );
-}
-
-function urlOf(text: string): URL | undefined {
-  try {
-    // Not `URL.canParse`: once compiled, it accepts Latin-1 strings that the constructor refuses.
-    return new URL(text);
-  } catch {
-    return undefined;
-  }
-}

@@ -1,63 +1,26 @@
-import type { ClientRequest, IncomingHttpHeaders, IncomingMessage } from "node:http";
+import { type ClientRequest, type IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { isIP } from "node:net";
-import { isError, limitedMessage } from "@quorate/core";
+import { setTimeout as delay } from "node:timers/promises";
+import { isError } from "@quorate/core";
 import { certificateProblem, connectionFailure, lacksTls } from "@quorate/node";
 import { type CallOptions, whenAborted } from "@quorate/runtime";
-import { type ClientConnections, hostOf, type Lane } from "./connections.ts";
+import { type ClientConnections, hostOf } from "./connections.ts";
 import { adminTimeoutMsMax, interimHeader } from "../api/request.ts";
 import { Timeout } from "./timeout.ts";
+import { type Exchange, ExchangeError, type Reply, type Transport } from "./transport.ts";
 
-/** One request to one endpoint. */
-export interface Exchange {
-  readonly endpoint: URL;
-  readonly method: "GET" | "PUT" | "POST" | "DELETE";
-  /** The path and the query, percent-encoded; sent unchanged. */
-  readonly path: string;
-  readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: Uint8Array;
-  /** The queue in which the request waits for a connection. @default "ordinary" */
-  readonly lane?: Lane | undefined;
-  /** Whether an answer with status 200 is handed out as a `stream`. @default only in the lane `stream` */
-  readonly isStreamed?: boolean;
-  /** The longest response, in bytes. @default enough for a value or a status */
-  readonly replyBytesMax?: number;
-  /** How long the exchange may take once it has a socket and an address, in milliseconds. */
-  readonly timeoutMs: number;
-  /**
-   * How long the exchange may take including the wait for a socket and an address, in milliseconds.
-   *
-   * @default `timeoutMs`
-   */
-  readonly wholeMs?: number | undefined;
-  /**
-   * If this function is given, it is called after `timeoutMs`, and the exchange continues until
-   * `wholeMs` instead of failing.
-   */
-  readonly onOverdue?: (() => void) | undefined;
-  readonly signal?: CallOptions["signal"];
+/** The transport over `connections`. A test runner's fake timers do not stop its pauses. */
+export function httpTransport(connections: ClientConnections): Transport {
+  return {
+    exchange: (call) => exchange(connections, call),
+    sleep: (ms) => delay(ms),
+    isClosed: () => connections.isClosed,
+  };
 }
 
-/** A complete response. */
-export interface Reply {
-  /** The method of the request. */
-  readonly method: Exchange["method"];
-  readonly status: number;
-  readonly headers: IncomingHttpHeaders;
-  readonly body: Buffer;
-  /** The body of a streamed response, which the caller must read or destroy. */
-  readonly stream?: IncomingMessage;
-}
-
-/** An exchange that ended without a response. */
-export class ExchangeError extends Error {
-  override readonly name = "ExchangeError";
-  /** Whether the endpoint may have received the request. If not, it certainly had no effect. */
-  readonly sent: boolean;
-
-  constructor(message: string, sent: boolean) {
-    super(limitedMessage(message));
-    this.sent = sent;
-  }
+/** The body of a streamed response of that transport. */
+export function incomingOf({ stream }: Pick<Reply, "stream">): IncomingMessage | undefined {
+  return stream instanceof IncomingMessage ? stream : undefined;
 }
 
 /** An exchange whose endpoint accepted the connection, and then did not answer in time. */

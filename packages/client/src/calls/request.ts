@@ -1,6 +1,7 @@
 import type { CallOptions } from "@quorate/runtime";
+import { utf8 } from "../api/utf8.ts";
 import type { Need } from "./endpoint-choice.ts";
-import type { Exchange, Reply } from "./exchange.ts";
+import type { Exchange, Reply } from "./transport.ts";
 
 /** A request that any suitable node can serve. */
 export interface ClientRequest extends Pick<
@@ -76,5 +77,5 @@ export interface Served extends Reply {
 
 /** The body of a request with JSON. */
 export function jsonBody(value: object): Uint8Array {
-  return Buffer.from(JSON.stringify(value));
+  return utf8.encode(JSON.stringify(value));
 }

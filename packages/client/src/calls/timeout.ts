@@ -8,10 +8,12 @@ export class Timeout {
   #expiry: NodeJS.Immediate | undefined;
 
   constructor(ms: number, onExpiry: () => void) {
-    this.#timer = setTimeout(() => (this.#expiry = setImmediate(onExpiry)), ms);
+    const expire = (): unknown => (this.#expiry = setImmediate(onExpiry));
+    // A browser has no such phases.
+    this.#timer = setTimeout("setImmediate" in globalThis ? expire : onExpiry, ms);
   }
 
-  /** Begins its time again. */
+  /** Begins its time again. Not for browsers. */
   refresh(): void {
     clearImmediate(this.#expiry);
     this.#timer.refresh();
@@ -19,12 +21,12 @@ export class Timeout {
 
   /** Lets the process end meanwhile. */
   unref(): this {
-    this.#timer.unref();
+    this.#timer.unref?.();
     return this;
   }
 
   cancel(): void {
-    clearImmediate(this.#expiry);
+    if (this.#expiry !== undefined) clearImmediate(this.#expiry);
     clearTimeout(this.#timer);
   }
 }

@@ -11,7 +11,7 @@ import { bufferAt, type JsonFields } from "../api/json-fields.ts";
 import { incrementedIn } from "../api/store/increment-json.ts";
 import { rangeResultIn, resultIn } from "../api/store/result-json.ts";
 import { fromFields } from "../calls/decode.ts";
-import type { Reply } from "../calls/exchange.ts";
+import type { Reply } from "../calls/transport.ts";
 
 /** Decodes a page of keys. Throws `bad_answer` if the answer is malformed. */
 export function decodePage(reply: Reply): RawPage {

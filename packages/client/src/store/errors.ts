@@ -1,47 +1,13 @@
-import { type ErrorCode, isErrorCode, RaftError } from "@quorate/core";
-import { errorOfPeer } from "@quorate/runtime";
+import { RaftError } from "@quorate/core";
 import { CompactedError } from "@quorate/store";
 import { ApiError } from "../api/error.ts";
+import { raftErrorOf } from "../api/raft-error.ts";
 
-/** What the codes that only HTTP has mean to the user of a store. */
-const codes = new Map<string, ErrorCode>([
-  ["forbidden", "unauthenticated"],
-  ["rate_limited", "busy"],
-  ["head_too_large", "too_large"],
-  ["not_implemented", "unsupported_version"],
-]);
-
-/** The state machine's verdicts. It repeats the first one, so no earlier attempt has had an effect either. */
-const verdicts = new Set([
-  "future_revision",
-  "key_not_found",
-  "lease_not_found",
-  "lease_exists",
-  "malformed",
-]);
-
-/** Calls that are refused together share one error, and so its translation too. */
-const translated = new WeakMap<ApiError, RaftError>();
-
-/** The error that a member would have for an `ApiError`; anything else unchanged. */
+/** Like `raftErrorOf`, with the error that only a store has. */
 export function storeErrorOf(cause: unknown): unknown {
-  if (!(cause instanceof ApiError)) return cause;
-  return translated.getOrInsertComputed(cause, () => translate(cause));
-}
-
-function translate(cause: ApiError): RaftError {
-  const { code, message, compactedRevision, wasRestored } = cause;
-  if (compactedRevision !== undefined) {
-    return new CompactedError(compactedRevision, wasRestored, message);
-  }
-  const outcome = verdicts.has(code) ? "not-applied" : cause.outcome;
-  if (code === "unknown_path") {
-    const advice = `${message}: the node is too old for this call, so upgrade it`;
-    return new RaftError("unsupported_version", advice, { outcome, cause });
-  }
-  const known = isErrorCode(code) ? code : codes.get(code);
-  const fallback = outcome === "unknown" ? "deadline_exceeded" : "unavailable";
-  return errorOfPeer(known ?? fallback, message, { outcome, cause });
+  if (!(cause instanceof ApiError) || cause.compactedRevision === undefined)
+    return raftErrorOf(cause);
+  return new CompactedError(cause.compactedRevision, cause.wasRestored, cause.message);
 }
 
 /** The error of a call to a store that is closed. */

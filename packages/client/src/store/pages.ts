@@ -2,10 +2,10 @@ import type { IncomingMessage } from "node:http";
 import { ignoreError, RaftError } from "@quorate/core";
 import { whenAborted } from "@quorate/runtime";
 import type { RangeRequest, RawPage, Revision, StoreReadOptions } from "@quorate/store";
-import { EventParser } from "../api/event-parser.ts";
+import { eventStreamType, EventParser } from "../api/event-parser.ts";
 import { listIdleMsMax, pageTarget, restOf } from "../api/store/key-range.ts";
-import { eventStreamType } from "../api/store/watch-events.ts";
-import type { Reply } from "../calls/exchange.ts";
+import { incomingOf } from "../calls/exchange.ts";
+import type { Reply } from "../calls/transport.ts";
 import { type ClientRequest, resultBytesMax } from "../calls/request.ts";
 import type { ClientRequests } from "../calls/requests.ts";
 import { Timeout } from "../calls/timeout.ts";
@@ -88,11 +88,12 @@ export class Pages {
       .call(asked, options)
       .finally(() => (this.#openingCount -= 1));
     const isStream = reply.headers["content-type"]?.startsWith(eventStreamType) === true;
-    if (!isStream || reply.stream === undefined) {
-      reply.stream?.destroy();
+    const body = incomingOf(reply);
+    if (!isStream || body === undefined) {
+      body?.destroy();
       return undefined;
     }
-    const stream: PageStream = new PageStream(reply, reply.stream, this.#silenceMs, () => {
+    const stream: PageStream = new PageStream(reply, body, this.#silenceMs, () => {
       this.#streams.delete(stream);
     });
     this.#streams.add(stream);

@@ -48,7 +48,8 @@ import { incrementJson } from "../api/store/increment-json.ts";
 import { operationJson } from "../api/store/operation-json.ts";
 import { targetOf } from "../api/store/query-fields.ts";
 import { directoryOf } from "../calls/dir.ts";
-import type { Reply } from "../calls/exchange.ts";
+import { incomingOf } from "../calls/exchange.ts";
+import type { Reply } from "../calls/transport.ts";
 import { type ClientRequest, jsonBody, resultBytesMax } from "../calls/request.ts";
 import { ClientRequests } from "../calls/requests.ts";
 import { withTimeLeft } from "../calls/scope.ts";
@@ -336,6 +337,6 @@ function relayThrough(requests: ClientRequests): Relay {
       { timeoutMs, signal },
     );
     const contentType = headers["content-type"] ?? "application/json";
-    return { status, contentType, body: stream ?? body, isRemote: true };
+    return { status, contentType, body: incomingOf({ stream }) ?? body, isRemote: true };
   };
 }

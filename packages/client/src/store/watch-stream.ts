@@ -2,11 +2,12 @@ import type { IncomingMessage } from "node:http";
 import { asError, RaftError } from "@quorate/core";
 import { changeBytesOf } from "@quorate/store";
 import { ApiError } from "../api/error.ts";
+import { eventStreamType } from "../api/event-parser.ts";
 import { keyRangeFields } from "../api/store/key-range.ts";
 import { targetOf } from "../api/store/query-fields.ts";
-import { eventStreamType } from "../api/store/watch-events.ts";
 import { encodeWatchList, lastEventIdOf, type ListedWatch } from "../api/store/watch-list.ts";
 import { badAnswer } from "../calls/decode.ts";
+import { incomingOf } from "../calls/exchange.ts";
 import { type ClientRequest, lacksResource } from "../calls/request.ts";
 import type { ClientRequests } from "../calls/requests.ts";
 import { Timeout } from "../calls/timeout.ts";
@@ -109,7 +110,7 @@ export class WatchStream {
     const { signal } = this.#closing;
     const timeoutMs = this.#foregroundCount > 0 ? openingMs : backgroundOpeningMs;
     const reply = await requests.call(request, { signal, timeoutMs, onFailure });
-    const { stream, endpoint } = reply;
+    const [stream, endpoint] = [incomingOf(reply), reply.endpoint];
     const isWatch = reply.headers["content-type"]?.startsWith(eventStreamType) === true;
     if (!isWatch || stream === undefined || signal.aborted) {
       stream?.destroy();

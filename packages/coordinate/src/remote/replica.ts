@@ -111,6 +111,10 @@ export class RemoteReplica implements Replica<KvQuery, KvAnswer> {
     return this.#deps.close();
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
   get #originCount(): number {
     return this.#deps.life?.originCount ?? 1;
   }

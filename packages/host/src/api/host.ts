@@ -2,10 +2,11 @@ import type { NodeId } from "@quorate/core";
 import type {
   CallOptions,
   Finding,
+  GivenMachine,
   NewMember,
+  NewStateMachine,
   Replica,
   ReplicaOptions,
-  StateMachine,
 } from "@quorate/runtime";
 import type { StateMachineMaker } from "@quorate/typed";
 import type { HostBackups } from "./backups.ts";
@@ -34,22 +35,6 @@ export type GroupLimits = Partial<
 >;
 
 /**
- * Creates the state machine for a copy on this host. `shard` is the number of the shard, or 0 in a
- * group without shards.
- *
- * If `copy.isNew` is true, the copy begins with an empty log. A state that is durable by itself
- * must then be emptied, since it belongs to an earlier copy.
- */
-export type NewGroupMachine<Query, Answer> = (
-  shard: number,
-  copy: {
-    readonly isNew: boolean;
-    /** @internal */
-    readonly group: number;
-  },
-) => StateMachine<Query, Answer> | StateMachineMaker<Query, Answer>;
-
-/**
  * The state machine of a group on a host, or a way to create it.
  *
  * A copy may leave this host and return later, and then needs an empty state again. For that
@@ -61,17 +46,28 @@ export type NewGroupMachine<Query, Answer> = (
  * machine throws, only that copy stops, with a warning. The state machine runs in the asynchronous context
  * of the call that gave it.
  */
-export type GroupMachine<Query, Answer> =
-  | StateMachine<Query, Answer>
-  | StateMachineMaker<Query, Answer>
-  | NewGroupMachine<Query, Answer>;
+export type GroupMachine<Query, Answer> = GivenMachine<Query, Answer>;
+
+/** A copy that has started on a host, as `Host.onCopy` tells of it. */
+export interface StartedCopy {
+  /** The name that was given to `Host.replica` or `Host.shards`. */
+  readonly name: string;
+  /** The number of the shard, or 0 in a group without shards. */
+  readonly shard: number;
+  readonly replica: Replica<unknown, unknown>;
+}
 
 /**
  * The options of `Host.replica`. The options that say where the copies go count only in the call
  * that creates the group.
  */
 export interface GroupOptions<Query, Answer> extends GroupLimits, CallOptions {
-  readonly stateMachine: GroupMachine<Query, Answer>;
+  /**
+   * The result of `replicated`, a function that makes a state machine, or a state machine.
+   *
+   * @default what the option `groups` of the host gives for the name, with its limits
+   */
+  readonly stateMachine?: GroupMachine<Query, Answer> | undefined;
   /**
    * With `true`, the call creates the group if there is none. Otherwise it rejects with `group_not_found`, so
    * that a late request cannot bring a removed group back, empty. What any host has created before the call is
@@ -100,8 +96,15 @@ export interface GroupOptions<Query, Answer> extends GroupLimits, CallOptions {
 export interface ShardsOptions<Query, Answer> extends GroupLimits, CallOptions {
   /** The number of shards, which can never be changed. */
   readonly count: number;
-  /** The result of `replicated`, or a function that makes the state machine of a shard. */
-  readonly stateMachine: StateMachineMaker<Query, Answer> | NewGroupMachine<Query, Answer>;
+  /**
+   * The result of `replicated`, or a function that makes the state machine of a shard.
+   *
+   * @default what the option `groups` of the host gives for the name, with its limits
+   */
+  readonly stateMachine?:
+    | StateMachineMaker<Query, Answer>
+    | NewStateMachine<Query, Answer>
+    | undefined;
   /**
    * With `false`, the call never creates the shards, and rejects with `group_not_found` if there are none.
    * What any host has created before the call is found. Without a majority of the hosts, only a name that
@@ -157,7 +160,7 @@ export interface HostMembers {
  * Calls that create, move or remove a group time out after 60 seconds by default. A host refuses the data
  * directory of a single replica, and a replica that of a host.
  */
-export interface Host {
+export interface Host extends AsyncDisposable {
   readonly id: NodeId;
   readonly members: HostMembers;
   /**
@@ -190,7 +193,7 @@ export interface Host {
    */
   replica<Query, Answer>(
     name: string,
-    options: GroupOptions<Query, Answer>,
+    options?: GroupOptions<Query, Answer>,
   ): Promise<Replica<Query, Answer>>;
   /**
    * Opens `count` groups under one name, among which keys are spread by a hash, and creates them if
@@ -201,7 +204,14 @@ export interface Host {
     options: ShardsOptions<Query, Answer>,
   ): Promise<Shards<Query, Answer>>;
   /**
-   * Removes a group, or shards, with their data, from all hosts. Once this has resolved, the name
+   * Calls `listener` for each copy that votes on this host now, and for each that does later, until the returned
+   * function is called. The listener may return a function, or a promise of one, such as the result of
+   * `whileLeader` or `onApplied`. That function is called when the copy ends, because it moves, fails or is
+   * removed, or because the host closes. It is also called when you stop listening. Errors of both go to `onError`.
+   */
+  onCopy(listener: (copy: StartedCopy) => unknown): () => void;
+  /**
+   * Removes a group, or shards, with their logs and the folders of their state machines, from all hosts. Once this has resolved, the name
    * is free again, and the old group acknowledges no call that begins later, even on hosts that are
    * cut off. Only `local` reads, which may always be stale, are still answered by a host that has
    * not heard of the removal.

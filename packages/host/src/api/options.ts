@@ -64,9 +64,8 @@ export interface HostSettings {
   readonly limits?: GroupLimits | undefined;
   /**
    * Provides the state machine of a group that is placed on this host before the program has asked for it
-   * with `replica` or `shards`. Return undefined for an unknown name. For shards, a function that is given
-   * as `stateMachine` is called with the number of the shard. If this function throws, the host warns, and
-   * has no running copy of that group.
+   * with `replica` or `shards`, and for calls of those that have no `stateMachine`. Return undefined for an
+   * unknown name. If this function throws, the host warns, and has no running copy of that group.
    *
    * @default such a copy waits until the program calls `replica` or `shards`
    */

@@ -1,5 +1,5 @@
 import type { NodeId } from "@quorate/core";
-import type { Clock, Disk, Network, Random } from "@quorate/runtime";
+import type { Clock, Disk, MachineFolder, Network, Random } from "@quorate/runtime";
 
 /** The disks of a host: a directory for each log. Calls fail like those of a `Disk`. */
 export interface Disks {
@@ -7,7 +7,12 @@ export interface Disks {
   list(): Promise<readonly string[]>;
   /** Opens a directory, and creates it durably if it is missing. */
   open(name: string): Promise<Disk>;
-  /** Removes a directory with its files. After a crash, it is whole or gone. */
+  /**
+   * Opens the folder for a state machine in the directory `name`, which is open. The folder is created durably
+   * if it is missing, and emptied if `isNew`. Disks that are not real have no folders.
+   */
+  openFolder?(name: string, isNew: boolean): Promise<MachineFolder>;
+  /** Removes a directory with all that is in it. After a crash, it is whole or gone. */
   remove(name: string): Promise<void>;
 }
 

@@ -1,5 +1,5 @@
 import { RaftError, shown } from "@quorate/core";
-import { fileCheckMs, innerOf, Scope, StopSignal } from "@quorate/runtime";
+import { fileCheckMs, innerOf, isSingle, Scope, StopSignal } from "@quorate/runtime";
 import type { GroupLimits } from "../api/host.ts";
 import type { GroupId } from "../api/ids.ts";
 import { copyOn, groupIdsOf, type NameRecord } from "../catalog/state.ts";
@@ -7,7 +7,7 @@ import { transferCountMax } from "../placement/leader-return.ts";
 import { Semaphore } from "../placement/semaphore.ts";
 import { Endings } from "./endings.ts";
 import { type Definition, type GroupDeps, HostedGroup } from "./hosted-group.ts";
-import { isSingle, Machines } from "./machines.ts";
+import { Machines } from "./machines.ts";
 
 /** What the copies of a host work with. */
 export type CopiesDeps = Omit<
@@ -19,6 +19,7 @@ export type CopiesDeps = Omit<
   | "signal"
   | "waiting"
   | "onGone"
+  | "onOpened"
   | "followDeletion"
   | "isAlive"
   | "returnWaitMs"
@@ -59,6 +60,8 @@ export function leaseMsMaxOf(
  * joined, and accepts again once it has a state machine. A copy that fails later stays, with its directory.
  */
 export class Copies {
+  /** Is called when a copy has opened. Must not throw. */
+  onOpened: (group: HostedGroup) => void = () => {};
   readonly #deps: GroupDeps;
   readonly #groups = new Map<GroupId, HostedGroup>();
   /** The group that each plain state machine was given for. */
@@ -71,10 +74,10 @@ export class Copies {
   #deletion: Promise<void> | undefined;
 
   constructor(deps: CopiesDeps) {
-    const { catalog, links, clock, directories } = deps;
+    const { catalog, links, directories } = deps;
     this.#deps = {
       ...deps,
-      machines: new Machines(clock),
+      machines: new Machines(),
       endings: new Endings(),
       diskWork: new Semaphore(diskWorkCountMax),
       transfers: new Semaphore(transferCountMax),
@@ -83,6 +86,7 @@ export class Copies {
       isAlive: (id) => links.isAlive(id),
       returnWaitMs: (id) => links.returnWaitMs(id),
       leaseMsMax: (limits) => leaseMsMaxOf(limits, deps),
+      onOpened: (group) => this.onOpened(group),
       onGone: ({ id }) => this.#groups.delete(id),
       followDeletion: () => this.#followDeletion(),
     };

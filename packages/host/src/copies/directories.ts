@@ -1,5 +1,5 @@
 import { type NodeId, RaftError } from "@quorate/core";
-import type { Disk } from "@quorate/runtime";
+import type { Disk, MachineFolder } from "@quorate/runtime";
 import { parseFileName } from "@quorate/wal";
 import type { GroupId } from "../api/ids.ts";
 import type { Disks } from "../api/ports.ts";
@@ -17,8 +17,8 @@ export class Directories {
   constructor(disks: Disks, names: readonly string[]) {
     this.#disks = disks;
     for (const name of names) {
-      const [, group, node] = /^group-([1-9]\d{0,14})-([1-9]\d{0,14})$/.exec(name) ?? [];
-      if (group !== undefined) this.#note(Number(group), Number(node));
+      const copy = copyInDirectory(name);
+      if (copy !== undefined) this.#note(copy.group, copy.node);
     }
   }
 
@@ -67,6 +67,12 @@ export class Directories {
     return this.#disks.open(directoryOf(group, node));
   }
 
+  /** The folder for the state machine of a copy whose directory is open. It is emptied if `isNew`. */
+  async openFolder(group: GroupId, node: NodeId, isNew: boolean): Promise<MachineFolder> {
+    const path = directoryOf(group, node);
+    return this.#disks.openFolder?.(path, isNew) ?? { path, isNew, isDeleted: async () => false };
+  }
+
   /** The directory of a copy, unless that or its log is missing. */
   async find(group: GroupId, node: NodeId): Promise<Disk | undefined> {
     if (!this.nodesOf(group).includes(node)) return undefined;
@@ -90,6 +96,12 @@ export class Directories {
 /** The name of the directory of a copy. */
 export function directoryOf(group: GroupId, node: NodeId): string {
   return `group-${group}-${node}`;
+}
+
+/** The copy whose directory is called `name`, if there can be one. */
+export function copyInDirectory(name: string): { group: GroupId; node: NodeId } | undefined {
+  const [, group, node] = /^group-([1-9]\d{0,14})-([1-9]\d{0,14})$/.exec(name) ?? [];
+  return group === undefined ? undefined : { group: Number(group), node: Number(node) };
 }
 
 /** If only a part of it is left, opening it says so. */

@@ -5,11 +5,12 @@ import {
   createLog,
   type Disk,
   type FileTrouble,
+  type GivenMachine,
   innerOf,
   type LogContent,
+  type MachinePlace,
   newIncarnation,
   type Random,
-  registryOf,
   type Replica,
   type ReplicaEvent,
   Scope,
@@ -37,7 +38,7 @@ import type { Semaphore } from "../placement/semaphore.ts";
 import { aboutCopy } from "../routing/errors.ts";
 import { type Directories, directoryOf } from "./directories.ts";
 import type { Endings } from "./endings.ts";
-import type { GivenMachine, Machine, Machines } from "./machines.ts";
+import type { Machines, TakenMachine } from "./machines.ts";
 import { type CopySetup, OpenCopy, type OpenCopyDeps } from "./open-copy.ts";
 import type { HostWarnings } from "./warnings.ts";
 
@@ -48,7 +49,7 @@ const removalRetryMs = 1000;
 
 /** What the program has said about a group. */
 export interface Definition {
-  readonly stateMachine: GivenMachine;
+  readonly stateMachine: GivenMachine<unknown, unknown>;
   readonly limits: GroupLimits;
   /** The context of the call that gave the state machine. The copies of the group run in it. */
   readonly context: Context;
@@ -76,6 +77,7 @@ export interface GroupDeps extends OpenCopyDeps {
   /** For how long a lease may rest on a copy after it has stopped, in milliseconds. */
   leaseMsMax(limits: GroupLimits | undefined): number;
   readonly onCopyFailed: CopyFailureListener | undefined;
+  onOpened(group: HostedGroup): void;
   /** Nothing is left of `group` on this host. */
   onGone(group: HostedGroup): void;
   /** Has all logs of the host checked, and resolves once no more of them are being deleted. Never rejects. */
@@ -107,12 +109,16 @@ export class HostedGroup implements GroupPlace {
   readonly #listeners = new Set<() => void>();
   /** The copy that `#machine`, `#open` and `failure` belong to. */
   #node: NodeId = none;
-  #machine: Machine | undefined;
+  #machine: TakenMachine | undefined;
   #open: OpenCopy | undefined;
   /** Set while the copy is being opened, which can take long if its log has to be repaired. */
   #opening: StopSignal | undefined;
   /** Whether a copy has failed before it could join, as any other would. */
   #isUnfit = false;
+  /** Whether the copy has failed because its files were deleted. */
+  #isDeleted = false;
+  /** Whether the copy has failed, and is to be replaced by a new one. */
+  #isDiscarded = false;
   #isDue = false;
   #working: Promise<void> | undefined;
   /** Whether a step that had to wait is due again after a pause. */
@@ -170,6 +176,12 @@ export class HostedGroup implements GroupPlace {
     return isDamage(this.failure) && !this.#isUnfit ? directoryOf(this.id, this.#node) : undefined;
   }
 
+  /** Whether the copy here has failed in a way that a new one would not. One that has diverged is evidence. */
+  get isReplaceable(): boolean {
+    const isDamaged = isDamage(this.failure) && this.failure.code !== "diverged";
+    return (isDamaged || this.#isDeleted) && !this.#isUnfit;
+  }
+
   /** The copy that should be on this host now. */
   get #own(): CopyRecord | undefined {
     const { id: host, signal } = this.#deps;
@@ -184,6 +196,15 @@ export class HostedGroup implements GroupPlace {
   /** The program has had its time, and no copy here waits for it. */
   giveUp(): void {
     this.#wait(undefined);
+  }
+
+  /**
+   * Has the failed copy here replaced by one with a new id, as if its log were lost. The caller knows that a
+   * majority runs without it. Its directory stays until the successor votes.
+   */
+  replace(): void {
+    this.#isDiscarded = true;
+    void this.review();
   }
 
   /** Called when `host` can be reached again. */
@@ -222,7 +243,7 @@ export class HostedGroup implements GroupPlace {
    */
   retry(): void {
     this.failure = undefined;
-    this.#isUnfit = false;
+    this.#isUnfit = this.#isDeleted = false;
     this.#wait(undefined);
     void this.review();
   }
@@ -230,8 +251,8 @@ export class HostedGroup implements GroupPlace {
   async #work(): Promise<void> {
     while (this.#isDue) {
       this.#isDue = false;
-      await this.#step().catch((error: unknown) => {
-        if (this.#open === undefined) this.#release(false);
+      await this.#step().catch(async (error: unknown) => {
+        if (this.#open === undefined) await this.#release(false);
         if (this.#opening?.aborted !== true) this.#onFailed(asError(error));
       });
       this.#opening = undefined;
@@ -261,6 +282,10 @@ export class HostedGroup implements GroupPlace {
     const hasDeclined = record.declined.includes(host);
     if (own === undefined && !hasDeclined) return;
     if (this.#isUnfit) return;
+    if (this.#isDiscarded && this.#is("ready")) {
+      await this.#close();
+      this.#reportLost(record, this.#node);
+    }
     const definition = (this.definition ??= this.#deps.definitionOf(record.named));
     if (definition !== undefined && hasDeclined) {
       void catalog.submit({ kind: "accept", group: this.id, host }, () => !this.#isUnfit);
@@ -328,8 +353,8 @@ export class HostedGroup implements GroupPlace {
     else void catalog.submit({ kind: "lost", group: this.id, node });
   }
 
-  /** Ends the copy here. `node` is the next one. */
-  async #changeTo(node: NodeId): Promise<void> {
+  /** Ends the copy here, if one runs, and releases its state machine. */
+  async #close(): Promise<void> {
     const open = this.#open;
     this.#open = undefined;
     if (open !== undefined) {
@@ -337,8 +362,14 @@ export class HostedGroup implements GroupPlace {
       await open.close();
       this.#stoppedMs = this.#deps.clock.now();
     }
-    this.#release((open?.replica.status().commitIndex ?? none) !== none);
+    await this.#release((open?.replica.status().commitIndex ?? none) !== none);
+  }
+
+  /** Ends the copy here. `node` is the next one. */
+  async #changeTo(node: NodeId): Promise<void> {
+    await this.#close();
     this.#node = node;
+    this.#isDeleted = this.#isDiscarded = false;
     if (this.#isUnfit && !this.#deps.signal.aborted) return;
     this.failure = undefined;
     // The program is told even if the copy has gone elsewhere.
@@ -399,7 +430,7 @@ export class HostedGroup implements GroupPlace {
       const options = { ...setup, leadsFirst, signal, onNetworkOpen };
       this.#open = await OpenCopy.open(record, options, this.#deps);
     } catch (error) {
-      this.#release(setup.stateMachine.snapshots !== undefined);
+      await this.#release(setup.stateMachine.snapshots !== undefined);
       throw error;
     }
     this.pauseFactor = 1;
@@ -409,6 +440,7 @@ export class HostedGroup implements GroupPlace {
     if (fileWatch) fileWatch.onDeleted = () => this.#deps.followDeletion();
     this.#open.follow(this.record);
     this.#tell();
+    this.#deps.onOpened(this);
   }
 
   /** The options of the copy. With these, an empty disk founds nothing. */
@@ -419,23 +451,23 @@ export class HostedGroup implements GroupPlace {
     isNew: boolean,
   ): Promise<CopySetup> {
     assert(this.#node !== none, "only a copy that the catalog has named is set up");
-    const { clusterId, clock, random, machines, warnings, signal } = this.#deps;
-    // A state machine that hangs here must not keep the host from closing.
-    this.#machine ??= await new Scope(clock, signal).wait(
-      "the state machine",
-      machines.take(stateMachine, this.id - named.first, { isNew, group: this.id }),
-    );
-    const registry = registryOf(this.#machine);
-    if (registry !== undefined) {
-      registry.warn = (warning) => warnings.note(warning.message, undefined, () => warning);
-    }
+    const { clusterId, clock, random, directories, machines, warnings, signal } = this.#deps;
+    const place: MachinePlace = {
+      shard: this.id - named.first,
+      group: this.id,
+      clock,
+      signal,
+      openFolder: () => directories.openFolder(this.id, this.#node, isNew),
+      warn: (warning) => warnings.note(warning.message, undefined, () => warning),
+    };
+    this.#machine ??= await machines.take(stateMachine, place, isNew);
     return {
       ...limits,
       id: this.#node,
       voters: [],
       join: true,
       clusterId: decodeUtf8(encodeUtf8(`${this.id}/${clusterId}`, clusterIdBytesMax)),
-      stateMachine: this.#machine,
+      stateMachine: this.#machine.machine,
       disk,
       random,
       onMissing: limits.onMissing ?? warnings.onMissingOf(this.name, this.id, this.#node),
@@ -493,6 +525,7 @@ export class HostedGroup implements GroupPlace {
     }
     const node = this.#node;
     this.failure = error;
+    this.#isDeleted = trouble?.isDeleted === true;
     // The caller of the restore gets the error, and the group is abandoned. But a founder that is opened again
     // after a restart may have answered long ago.
     if (this.#isRestoring && !this.#open && (this.#asked || this.#is("new"))) return this.#tell();
@@ -506,7 +539,10 @@ export class HostedGroup implements GroupPlace {
     }
     // `Watch` warns of damage, once it knows whether the group can do without this copy.
     if (this.damagedDirectory === undefined) {
-      this.#noteStopped(error, mayPass ? "" : " Restart the host once that is mended.", trouble);
+      const remedy = this.isReplaceable
+        ? " The host replaces the copy once a majority of its group runs without it."
+        : " Restart the host once that is mended.";
+      this.#noteStopped(error, mayPass ? "" : remedy, trouble);
     }
     this.#tell();
   }
@@ -530,9 +566,9 @@ export class HostedGroup implements GroupPlace {
     return this.record?.copies.find(({ node }) => node === this.#node)?.state === state;
   }
 
-  #release(isUsed: boolean): void {
+  async #release(isUsed: boolean): Promise<void> {
     assert(this.#open === undefined, "a state machine is released only once its copy has closed");
-    if (this.#machine !== undefined) this.#deps.machines.release(this.#machine, isUsed);
+    if (this.#machine !== undefined) await this.#deps.machines.release(this.#machine, isUsed);
     this.#machine = undefined;
   }
 

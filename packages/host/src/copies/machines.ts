@@ -1,51 +1,56 @@
 import { assert, RaftError } from "@quorate/core";
-import { checkStateMachine, type Clock, isMaker, type StateMachine } from "@quorate/runtime";
-import type { GroupMachine, NewGroupMachine } from "../api/host.ts";
+import {
+  type GivenMachine,
+  type MachinePlace,
+  type MadeMachine,
+  makeMachine,
+  Scope,
+  type StateMachine,
+} from "@quorate/runtime";
 
-/** A state machine of any types. */
-export type Machine = StateMachine<unknown, unknown>;
+type Machine = StateMachine<unknown, unknown>;
 
-/** What a program may give as one. */
-export type GivenMachine = GroupMachine<unknown, unknown>;
-
-type CopyFacts = Parameters<NewGroupMachine<unknown, unknown>>[1];
+/** The state machine that a copy has. */
+export type TakenMachine = MadeMachine<unknown, unknown>;
 
 /** The state machines of the copies on a host. None of them gets an entry twice, or entries of two logs. */
 export class Machines {
-  readonly #clock: Clock;
   readonly #held = new WeakSet<object>();
   readonly #used = new WeakSet<Machine>();
   /** The empty state of those that the program gave as objects. */
   readonly #beginnings = new WeakMap<Machine, readonly Uint8Array[]>();
 
-  constructor(clock: Clock) {
-    this.#clock = clock;
-  }
-
   /** Whether `given` is a state machine that a copy has now. */
-  isHeld(given: GivenMachine): boolean {
+  isHeld(given: GivenMachine<unknown, unknown>): boolean {
     return this.#held.has(given);
   }
 
-  /** A state machine for a copy, until `release`. Rejects with `invalid_options`, or the program's error. */
-  async take(given: GivenMachine, shard: number, copy: CopyFacts): Promise<Machine> {
-    const made = typeof given === "function" ? given(shard, copy) : given;
-    const machine = isMaker(made) ? made.newStateMachine(this.#clock) : made;
-    checkStateMachine(machine);
+  /** A state machine for a copy, until `release`. Rejects as `makeMachine` does. */
+  async take(
+    given: GivenMachine<unknown, unknown>,
+    place: MachinePlace,
+    isNew: boolean,
+  ): Promise<TakenMachine> {
+    const taken = await makeMachine(given, place);
+    const { machine } = taken;
     if (this.#held.has(machine)) throw unfit("is that of another group");
     this.#held.add(machine);
     try {
-      await this.#empty(machine, machine === given, copy.isNew);
+      // A state machine that hangs here must not keep the host from closing.
+      const emptying = this.#empty(machine, machine === given, isNew);
+      await new Scope(place.clock, place.signal).wait("the state machine", emptying);
     } catch (error) {
-      this.#held.delete(machine);
+      await this.release(taken, false);
       throw error;
     }
-    return machine;
+    return taken;
   }
 
-  /** The copy has ended. `isUsed` says whether it may have applied anything. */
-  release(machine: Machine, isUsed: boolean): void {
+  /** The copy has ended. `isUsed` says whether it may have applied anything. Never rejects. */
+  async release(taken: TakenMachine, isUsed: boolean): Promise<void> {
+    const { machine } = taken;
     assert(this.#held.has(machine), "only a state machine that was taken is released");
+    await taken.dispose();
     this.#held.delete(machine);
     if (isUsed) this.#used.add(machine);
   }
@@ -66,16 +71,6 @@ export class Machines {
       this.#beginnings.set(machine, chunks);
     }
   }
-}
-
-/** Throws `invalid_options` unless `given`, which may come from JavaScript, is what its type says. */
-export function checkGiven(given: GivenMachine): void {
-  if (typeof given !== "function" && !isMaker(given)) checkStateMachine(given);
-}
-
-/** Whether `given` is one state machine, rather than a way to make any number. */
-export function isSingle(given: GivenMachine): given is Machine {
-  return typeof given !== "function" && !isMaker(given);
 }
 
 const earlier = "has the state of an earlier copy";

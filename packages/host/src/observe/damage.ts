@@ -1,4 +1,5 @@
 import { ignoreError, type NodeId, none, presented, quorum, RaftError } from "@quorate/core";
+import { subcodeOf } from "@quorate/runtime";
 import { type GroupId, hostOf } from "../api/ids.ts";
 import type { Requests } from "../api/ports.ts";
 import type { GroupRecord } from "../catalog/state.ts";
@@ -17,7 +18,10 @@ export interface Damage {
 
 /** Whether a copy that has failed with `error` cannot go on with what it has stored. */
 export function isDamage(error: unknown): error is RaftError {
-  return error instanceof RaftError && ["corrupt", "log_lost", "diverged"].includes(error.code);
+  if (!(error instanceof RaftError)) return false;
+  return (
+    ["corrupt", "log_lost", "diverged"].includes(error.code) || subcodeOf(error) === "state_lost"
+  );
 }
 
 /** How many folders a remedy names. */
@@ -36,14 +40,12 @@ export function remedyForDamage(
     (restCount > 0 ? ` (and ${restCount} more, which are named once these are dealt with)` : "");
   if (isSpare === true) {
     // What a diverged copy holds is evidence, and after a mix-up of disks it may be the right data.
-    const [step, afterwards] =
+    const steps =
       code === "diverged"
-        ? [`move the ${named} out of`, "Keep those files until you know the cause."]
-        : [`delete the ${named} in`, "Check its disk, too."];
-    return (
-      `A majority of the group runs on other hosts. Stop host ${host}, ${step} its data directory, ` +
-      `and start the host again: it then gets the data from the others. ${afterwards}`
-    );
+        ? `Stop host ${host}, move the ${named} out of its data directory, and start the host again: it then ` +
+          "gets the data from the others. Keep those files until you know the cause."
+        : `Host ${host} gets the data from them, and then deletes the ${named}. Check its disk.`;
+    return `A majority of the group runs on other hosts. ${steps}`;
   }
   const keep = `Keep the ${named} in the data directory of host ${host}`;
   if (isSpare === undefined) return `${keep} until it is known whether the other copies run.`;

@@ -1,15 +1,17 @@
-import { ignoreError } from "@quorate/core";
+import { ignoreError, RaftError, shown } from "@quorate/core";
 import {
+  checkGiven,
   type Context,
   currentContext,
+  type GivenMachine,
+  isSingle,
   refuse,
   type ReplicaOptions,
   validateWithoutNetwork,
 } from "@quorate/runtime";
-import type { GroupLimits, GroupMachine } from "../api/host.ts";
+import type { GroupLimits, GroupMachine, GroupOptions } from "../api/host.ts";
 import type { OpenHostOptions } from "../api/options.ts";
 import type { Definition } from "../copies/hosted-group.ts";
-import { checkGiven, type GivenMachine, isSingle } from "../copies/machines.ts";
 import { copyDefaults } from "../copies/memory.ts";
 import { checkObject } from "../catalog/specs.ts";
 
@@ -47,14 +49,39 @@ export class Definitions {
     this.#limitsOf({});
   }
 
+  /**
+   * The definition for a call that asks for `name`. If the call has no state machine, that is the one which is
+   * `known` on this host, or else that of the option `groups`. Throws `invalid_options`, `group_not_found`, or
+   * the error that `groups` throws.
+   */
+  ofCall<Query, Answer>(
+    name: string,
+    options: GroupOptions<Query, Answer>,
+    {
+      isShards,
+      create,
+      known,
+    }: { isShards: boolean; create: boolean; known?: Definition | undefined },
+  ): Definition {
+    const { stateMachine } = options;
+    const caller = isShards ? "host.shards" : "host.replica";
+    this.#options.onGroupOptions?.(caller, options);
+    if (stateMachine !== undefined) return this.#of({ ...options, stateMachine }, isShards);
+    const definition = known ?? this.named(name, isShards);
+    if (definition !== undefined) return definition;
+    if (this.#options.groups === undefined) {
+      refuse(`${caller} needs a stateMachine, unless the host has the option groups`);
+    }
+    const reason = `the option groups gives no state machine for ${shown(name)}`;
+    throw new RaftError(create ? "invalid_options" : "group_not_found", reason);
+  }
+
   /** Checks and completes the options of a group. Throws `invalid_options` if one is wrong. */
-  of<Query, Answer>(
+  #of<Query, Answer>(
     options: GroupLimits & { readonly stateMachine: GroupMachine<Query, Answer> },
     isShards: boolean,
-    caller: string,
   ): Definition {
-    this.#options.onGroupOptions?.(caller, options);
-    const stateMachine: GivenMachine = options.stateMachine;
+    const stateMachine: GivenMachine<unknown, unknown> = options.stateMachine;
     checkGiven(stateMachine);
     if (isShards && isSingle(stateMachine)) {
       refuse(
@@ -74,7 +101,8 @@ export class Definitions {
       const options = this.#options.groups?.(name);
       if (options === undefined) return undefined;
       checkObject(options);
-      return this.of(options, isShards, "the result of groups");
+      this.#options.onGroupOptions?.("the result of groups", options);
+      return this.#of(options, isShards);
     });
   }
 

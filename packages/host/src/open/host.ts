@@ -5,6 +5,7 @@ import {
   ignoreError,
   membersOf,
   type NodeId,
+  none,
   RaftError,
 } from "@quorate/core";
 import {
@@ -12,6 +13,7 @@ import {
   type CallOptions,
   type Finding,
   innerOf,
+  invalid,
   type Random,
   refuse,
   type Replica,
@@ -20,7 +22,14 @@ import {
   setInner,
   StopSignal,
 } from "@quorate/runtime";
-import type { GroupOptions, Host, HostMembers, Shards, ShardsOptions } from "../api/host.ts";
+import type {
+  GroupOptions,
+  Host,
+  HostMembers,
+  Shards,
+  ShardsOptions,
+  StartedCopy,
+} from "../api/host.ts";
 import type { HostStatus } from "../api/status.ts";
 import { Backups } from "../backups/backups.ts";
 import { isRetired, retirementSignature } from "../catalog/retirement.ts";
@@ -40,6 +49,7 @@ import {
   untilHolds,
   untilRestored,
 } from "../catalog/call.ts";
+import { CopyListeners } from "./copy-listeners.ts";
 import type { Definitions } from "./definitions.ts";
 import { Members } from "./members.ts";
 import { Watch, type WatchDeps } from "./watch.ts";
@@ -52,6 +62,7 @@ export interface HostParts extends WatchDeps {
   readonly definitions: Definitions;
   readonly directories: Directories;
   readonly journals: Journals;
+  readonly onError: (error: Error) => void;
   readonly onClosed: (() => Promise<void>) | undefined;
 }
 
@@ -63,6 +74,7 @@ export class RunningHost implements Host {
   readonly backups: Backups;
   readonly #parts: HostParts & CallDeps;
   readonly #watch: Watch;
+  readonly #listeners: CopyListeners;
   #closing: Promise<void> | undefined;
   /** A host that fails or is removed begins to close without such a call. */
   #closeWasCalled = false;
@@ -79,6 +91,7 @@ export class RunningHost implements Host {
     setInner(this, { closeWasCalled: () => this.#closeWasCalled });
     this.members = new Members(this.#parts);
     this.#watch = new Watch(parts);
+    this.#listeners = new CopyListeners({ ...parts, viewOf: (group) => this.#viewOf(group) });
     this.inspector = new Inspector({
       ...parts,
       startup: this.#watch.startup,
@@ -106,7 +119,7 @@ export class RunningHost implements Host {
 
   async replica<Query, Answer>(
     name: string,
-    options: GroupOptions<Query, Answer>,
+    options: GroupOptions<Query, Answer> = {},
   ): Promise<Replica<Query, Answer>> {
     const [replica] = await this.#open<Query, Answer>(name, options, false);
     if (replica === undefined) throw new RaftError("removed", `the group ${name} was removed`);
@@ -118,6 +131,11 @@ export class RunningHost implements Host {
     options: ShardsOptions<Query, Answer>,
   ): Promise<Shards<Query, Answer>> {
     return shardsOf(await this.#open<Query, Answer>(name, options, true));
+  }
+
+  onCopy(listener: (copy: StartedCopy) => unknown): () => void {
+    if (typeof listener !== "function") throw invalid("onCopy takes a function");
+    return this.#listeners.add(listener);
   }
 
   remove(name: string, options: CallOptions = {}): Promise<void> {
@@ -157,6 +175,10 @@ export class RunningHost implements Host {
     return (this.#closing ??= this.#close());
   }
 
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
   async #close(): Promise<void> {
     const { signal, router, copies, catalog, warnings } = this.#parts;
     signal.abort();
@@ -180,7 +202,9 @@ export class RunningHost implements Host {
     const spec = specOf(name, options, isShards);
     const { create = isShards } = options;
     checkFlag("create", create);
-    const definition = definitions.of(options, isShards, isShards ? "host.shards" : "host.replica");
+    const present = copies.find(catalog.state.names.get(name)?.first ?? none);
+    const known = present?.record && present.definition;
+    const definition = definitions.ofCall(name, options, { isShards, create, known });
     return runCall(this.#parts, options, async (call) => {
       // Without a majority, the groups that exist must work all the same.
       if (create) await catalog.catchUp(call.left);
@@ -253,7 +277,8 @@ export class RunningHost implements Host {
   }
 
   #viewOf<Query, Answer>(group: HostedGroup): Replica<Query, Answer> {
-    return this.#parts.router.viewOf(group, { host: this.id, ...group.definition?.limits });
+    const { limits, stateMachine: givenMachine } = group.definition ?? {};
+    return this.#parts.router.viewOf(group, { ...limits, host: this.id, givenMachine });
   }
 
   /** Without the catalog's replica, a host has no links. */

@@ -80,6 +80,7 @@ export async function openHost(options: OpenHostOptions): Promise<Host> {
     directories,
     router,
     random,
+    onError,
     onClosed,
   });
 }

@@ -4,7 +4,7 @@ import type { GroupId } from "../api/ids.ts";
 import type { Links } from "../api/links.ts";
 import type { Catalog } from "../catalog/catalog.ts";
 import { groupsInUse, isRetired } from "../catalog/retirement.ts";
-import { type GroupRecord, nameOf, votersOf } from "../catalog/state.ts";
+import { nameOf, votersOf } from "../catalog/state.ts";
 import { type Copies, waitTimeouts } from "../copies/copies.ts";
 import type { HostWarnings } from "../copies/warnings.ts";
 import { aboutEmptied, emptiedHosts, wayBack } from "../observe/advice.ts";
@@ -111,7 +111,8 @@ export class Watch {
     copies.onCheck();
     removals.onCheck();
     this.startup.onCheck();
-    this.#spares.ask(this.#warnOfDamage(false));
+    this.#warnOfDamage(false);
+    this.#replaceSpares();
     this.#planner.onCheck();
     if (!catalog.isCurrent) void catalog.catchUp();
     void catalog.save();
@@ -140,22 +141,30 @@ export class Watch {
     }
   }
 
-  /** Returns the groups whose copies are damaged. A warning waits for its remedy, unless this `isLastCheck`. */
-  #warnOfDamage(isLastCheck: boolean): GroupRecord[] {
+  /** Replaces the failed copies that their groups can do without, and asks again about all of them. */
+  #replaceSpares(): void {
+    const failed = [...this.#deps.copies.all()].filter(
+      (group) => group.isReplaceable || group.damagedDirectory !== undefined,
+    );
+    for (const group of failed) {
+      if (group.isReplaceable && this.#spares.isSpare(group.id) === true) group.replace();
+    }
+    this.#spares.ask(failed.flatMap(({ record }) => record ?? []));
+  }
+
+  /** A warning waits for its remedy, unless this `isLastCheck`. */
+  #warnOfDamage(isLastCheck: boolean): void {
     const { id: host, copies, warnings } = this.#deps;
-    const damaged: GroupRecord[] = [];
     for (const group of copies.all()) {
       const { id, name, failure } = group;
       const damage = this.damageOf(id);
       if (!isDamage(failure) || damage === undefined || group.record === undefined) continue;
-      damaged.push(group.record);
       if (damage.isSpare === undefined && (!isLastCheck || this.#warned.has(failure))) continue;
       this.#warned.add(failure);
       warnings.note(`damage ${damage.folder} ${String(damage.isSpare)}`, name, () =>
         damageWarning(host, name, failure, damage),
       );
     }
-    return damaged;
   }
 
   /** Returns whether a host has been silent for long. */

@@ -45,7 +45,7 @@ const detourMsMax = 2000;
 /** What a handle works with. */
 export interface HandleDeps extends SearchDeps {
   readonly values: ValueBytes;
-  readonly limits: GroupLimits;
+  readonly limits: GroupLimits & { readonly givenMachine?: unknown };
   /** The links to the other hosts, which the proposals to all groups share. */
   readonly path: SharedPath;
   /** The handle has ended. */
@@ -112,6 +112,7 @@ export class Handle implements Replica<unknown, unknown> {
     };
     setInner(this, {
       localCopy: this.localCopy,
+      givenMachine: deps.limits.givenMachine,
       callTimeoutMs: deps.limits.callTimeoutMs,
       commandBytesMax: deps.limits.raft?.commandBytesMax ?? commandBytesDefault,
       waitsForLeader: () => this.#waitsForLeader(),
@@ -203,6 +204,10 @@ export class Handle implements Replica<unknown, unknown> {
   /** Ends this handle only. The other hosts rely on the copy here, which runs until the host is closed. */
   async close(): Promise<void> {
     this.#stop("closed");
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 
   /** Without a copy, a command may be with a leader that is not known here. */

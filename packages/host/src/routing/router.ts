@@ -14,6 +14,8 @@ import { HandleView } from "./view.ts";
 export interface HandleOptions extends GroupLimits {
   /** The id of this host. */
   readonly host: NodeId;
+  /** What the program gave as the state machine. */
+  readonly givenMachine?: unknown;
 }
 
 /** Brings the calls to a group to a copy of it, on this host or another. A group keeps one `GroupPlace`. */

@@ -2,7 +2,7 @@ import { rename, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { assert } from "@quorate/core";
 import type { Disks } from "@quorate/host";
-import { allEnded, type Disk, Scope } from "@quorate/runtime";
+import { allEnded, type Disk, type MachineFolder, Scope } from "@quorate/runtime";
 import {
   FatalDiskError,
   guardedDisk,
@@ -15,6 +15,7 @@ import { NodeDisk, openDirectory, saveRescued } from "../disk/disk.ts";
 import { poolCalls, poolWatch } from "../disk/file-calls.ts";
 import { hostFolderName } from "../disk/host-directory.ts";
 import { listDirectory } from "../disk/listing.ts";
+import { openCopyFolder } from "../disk/machine-folder.ts";
 import { makePrivateFolder } from "../disk/private-files.ts";
 import { GuestClock } from "../system/clock.ts";
 import { isDeno } from "../system/host.ts";
@@ -123,6 +124,10 @@ export class HostDisks implements Disks {
     const isMade = !this.#found.delete(name) && (await this.#make(path));
     if (disk instanceof GroupDisk) disk.onOpened(isMade);
     return guarded;
+  }
+
+  openFolder(name: string, isNew: boolean): Promise<MachineFolder> {
+    return openCopyFolder(this.pathOf(name), isNew);
   }
 
   async remove(name: string): Promise<void> {

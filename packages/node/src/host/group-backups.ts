@@ -1,7 +1,7 @@
 import type { NodeId } from "@quorate/core";
 import type { Host } from "@quorate/host";
 import type { CallOptions } from "@quorate/runtime";
-import type { RestoreGroupOptions } from "./options.ts";
+import type { RecoveredGroup, RecoverGroupsOptions, RestoreGroupOptions } from "./options.ts";
 
 /**
  * Saves the group or the shards called `name`, with their sessions and idempotency keys, and resolves with the
@@ -68,4 +68,20 @@ export async function restoreGroup(
 ): Promise<{ readonly name: string; readonly hosts: readonly NodeId[] }> {
   const { restoreOnHost } = await import("./backup-calls.ts");
   return restoreOnHost(host, source, options);
+}
+
+/**
+ * Makes backups of all groups from the disks of stopped hosts, after too many others were lost for good. Each
+ * group is recovered from the copy with the newest log, as by `recoverReplica`, and its state machine is run
+ * without a network. Give the files to `restoreGroup` on new hosts, and never start the old ones again.
+ *
+ * If a copy is damaged, or lacks its state, the next best is used. A group without a usable copy has an `error`
+ * in the result, which also goes to `onError`, and the other groups are still recovered.
+ *
+ * Rejects with `locked` if a host is running, `corrupt` if no catalog can be read, `invalid_options` or
+ * `storage_failed`.
+ */
+export async function recoverGroups(options: RecoverGroupsOptions): Promise<RecoveredGroup[]> {
+  const { recoverFromHosts } = await import("./recover-groups.ts");
+  return recoverFromHosts(options);
 }

@@ -58,6 +58,26 @@ export interface HostOptions
   readonly onError?: ((error: Error) => unknown) | undefined;
 }
 
+/** The options of `recoverGroups`. */
+export interface RecoverGroupsOptions extends Pick<HostOptions, "onError"> {
+  /** The data directories of the hosts that are left. No host may run on them, and they are not changed. */
+  readonly dataDirs: readonly string[];
+  /** The option `groups` of those hosts. A name for which it returns undefined is left out. */
+  readonly groups: NonNullable<HostOptions["groups"]>;
+  /** The folder for the backups. It is created if it is missing, and needs room for a second copy of the largest group. */
+  readonly into: string;
+}
+
+/** What `recoverGroups` has done for one group, or for a set of shards. */
+export interface RecoveredGroup {
+  readonly name: string;
+  /** The files of its backup, one for each shard. There are none if there is an `error`. */
+  readonly paths: readonly string[];
+  /** Whether the copies that are not here were a majority, and so may have had later writes. */
+  readonly mayBeLost: boolean;
+  readonly error: Error | undefined;
+}
+
 /** The options of `restoreGroup`. */
 export interface RestoreGroupOptions extends CallOptions {
   /**

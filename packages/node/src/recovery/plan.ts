@@ -74,6 +74,8 @@ export interface RecoverOptions {
   readonly force?: boolean | undefined;
   /** Why the majority was lost, for anybody who looks at the new directory later. */
   readonly reason?: string | undefined;
+  /** Whether the group cannot be started although a majority is left, as when its hosts are lost. @internal */
+  readonly despiteMajority?: boolean | undefined;
 }
 
 /** A remaining node whose directory is on another machine. */
@@ -173,7 +175,7 @@ export async function planRecovery(options: RecoverOptions): Promise<RecoveryPla
   if (!isBest && !force) throw isBehind(from, best, committed);
   const { confState } = mostRecent(survivors);
   const lostVoters = lostOf(confState, survivors, others);
-  checkLost(confState, lostVoters);
+  if (options.despiteMajority !== true) checkLost(confState, lostVoters);
   const lastIndex = lastKept(from, options.upToIndex);
   const commitIndex = Math.max(
     committed.index,

@@ -14,6 +14,7 @@ import { type Disk, type InspectedLog, inspectLog, openSnapshot } from "@quorate
 import { encodeMembersDelta } from "@quorate/wire";
 import { findHolder } from "../disk/directory-lock.ts";
 import { type LineageStep, writeLineage } from "./lineage.ts";
+import { copyMachineFolder } from "../disk/machine-folder.ts";
 import { isEmptyDirectory, makeInPlace } from "../disk/new-directory.ts";
 import { openDirectory } from "../disk/disk.ts";
 import { NodeRandom } from "../system/random.ts";
@@ -41,14 +42,22 @@ export interface Recovered {
  * read, and remain unchanged. Look at the answer of `planRecovery` first: it says what becomes of the
  * entries. A store moves its revisions beyond those of the old group when the new one first runs.
  *
- * If the state machine keeps its own state, copy that state as well. It may have applied less than the new
- * log holds, but not more.
+ * The folder that the state machine was given is copied too, if the log does not have the whole state. If the
+ * state machine keeps its state elsewhere, copy that yourself. It may have applied less than the new log
+ * holds. If it has applied more, the node does not start, and rejects with `log_lost`.
  *
  * Needs as much memory as starting the node. In the end, either the whole directory is there, or nothing.
  * Rejects as `planRecovery` does, and with `disk_full`.
  */
 export async function recoverReplica(options: RecoverOptions): Promise<Recovered> {
-  const plan = await planRecovery(options);
+  return recoverAsPlanned(await planRecovery(options), options);
+}
+
+/** Does what `recoverReplica` does, with the `plan` that was made from `options`. */
+export async function recoverAsPlanned(
+  plan: RecoveryPlan,
+  options: RecoverOptions,
+): Promise<Recovered> {
   const isThere = await isEmptyDirectory(options.into);
   const source = await inspectLog(new ReadOnlyDisk(plan.from.path), { keepsEntries: true });
   const entries = entriesToKeep(source, plan);
@@ -59,6 +68,7 @@ export async function recoverReplica(options: RecoverOptions): Promise<Recovered
   await makeInPlace({ dataDir: options.into, isThere }, async (directory) => {
     const disk = await openDirectory(directory);
     await writeLineage(disk, plan.from.path, step);
+    if (plan.snapshot?.external === true) await copyMachineFolder(plan.from.path, directory);
     await writeNewLog(disk, plan, { entries, hardState });
     await checkWritten(directory, { index, term });
     await checkUnused(plan);

@@ -1,4 +1,5 @@
 import {
+  innerOf,
   openSession as openWith,
   type Proposer,
   type Session,
@@ -18,6 +19,15 @@ export type SessionOptions = Omit<OptionsWithClock, "clock">;
  * `propose` of a replica does. It is safe to try again after any error: unused sessions are
  * forgotten.
  */
-export function openSession(replica: Proposer, options: SessionOptions = {}): Promise<Session> {
-  return openWith(replica, { ...options, clock: new NodeClock() });
+export async function openSession(
+  replica: Proposer,
+  options: SessionOptions = {},
+): Promise<Session> {
+  const { simulated } = innerOf(replica);
+  if (simulated === undefined) return openWith(replica, { ...options, clock: new NodeClock() });
+  const session = await simulated.attend(openWith(replica, { ...options, clock: simulated.clock }));
+  return {
+    propose: (command, given) => simulated.attend(session.propose(command, given)),
+    close: (given) => simulated.attend(session.close(given)),
+  };
 }

@@ -1,5 +1,5 @@
 import type { NodeId } from "@quorate/core";
-import type { ReplicaOptions, StateMachine } from "@quorate/runtime";
+import type { NewStateMachine, ReplicaOptions, StateMachine } from "@quorate/runtime";
 import type { StateMachineMaker } from "@quorate/typed";
 import type { FlightRecordResult } from "../disk/flight-files.ts";
 import type { RefusedConnection } from "../network/handshake.ts";
@@ -133,14 +133,20 @@ export interface StartOptions<Query, Answer> extends Omit<
 
 /**
  * The options of `startReplica` for a group with fixed members, as in `StartOptions`, except that
- * the state machine may also be the result of `replicated`.
+ * the state machine may also be made by the replica.
  */
 export interface AnyStartOptions<Query, Answer> extends Omit<
   StartOptions<Query, Answer>,
   "stateMachine"
 > {
-  /** What the group replicates: the result of `replicated`, or a state machine that only this replica has. */
-  readonly stateMachine: StateMachine<Query, Answer> | StateMachineMaker<Query, Answer>;
+  /**
+   * What the group replicates: the result of `replicated`, a function that makes a state machine, or a state
+   * machine that only this replica has. With `discover`, it cannot be a function.
+   */
+  readonly stateMachine:
+    | StateMachine<Query, Answer>
+    | StateMachineMaker<Query, Answer>
+    | NewStateMachine<Query, Answer>;
 }
 
 /** The options of `startReplica` for a witness: those of a fixed member, without a state machine. */

@@ -2,6 +2,7 @@ import {
   type AppliedOnce,
   type CallOptions,
   type TermOption,
+  onClockOf,
   type Proposer,
   proposeWithKey,
 } from "@quorate/runtime";
@@ -27,11 +28,13 @@ import { NodeClock } from "../system/clock.ts";
  * machine is typed state, or has `memoryBytes` or `frees`. For another TTL, propose the result of
  * `encodeSessionCommand` with the kind "once" yourself, and read the answer with `decodeSessionResult`.
  */
-export function proposeOnce(
+export async function proposeOnce(
   replica: Proposer,
   idempotencyKey: Uint8Array | string,
   command: Uint8Array | string,
   options: CallOptions & TermOption = {},
 ): Promise<AppliedOnce> {
-  return proposeWithKey({ replica, clock: new NodeClock() }, idempotencyKey, command, options);
+  return onClockOf(replica, new NodeClock(), (clock) =>
+    proposeWithKey({ replica, clock }, idempotencyKey, command, options),
+  );
 }

@@ -1,9 +1,13 @@
 import { type NodeId, RaftError, type RaftOptions, shown } from "@quorate/core";
 import {
+  checkGiven,
   checkWanted,
   type CompleteMemoryOptions,
   ForwardingReplica,
+  type GivenMachine,
   isForWitness,
+  type MadeMachine,
+  makeMachine,
   type Missing,
   openReplica,
   type Random,
@@ -17,6 +21,7 @@ import { type ClaimedDirectory, claimDirectory } from "../disk/claim.ts";
 import { NodeDisk } from "../disk/disk.ts";
 import { poolWaitMs } from "../disk/file-calls.ts";
 import { recordFailure } from "../disk/flight-files.ts";
+import { openMemberFolder } from "../disk/machine-folder.ts";
 import { remainsWarning } from "../disk/remains.ts";
 import { nodeBuffers } from "../network/buffers.ts";
 import { TcpNetwork } from "../network/tcp.ts";
@@ -30,7 +35,6 @@ import { memberTlsOf, type Protection } from "./protection.ts";
 import { ReplicaWarnings } from "./warnings.ts";
 import {
   ownAddressIn,
-  stateMachineOf,
   validateCluster,
   validateDataDir,
   validateFrameBytesMax,
@@ -46,6 +50,8 @@ export interface StartSetting {
   readonly onEnded?: (() => Promise<void>) | undefined;
   /** Whether the process may end while a fixed member is idle and alone, both in `cluster` and in its group. */
   readonly isGuest?: boolean;
+  /** What a function that makes the state machine is told. */
+  readonly shard?: number;
 }
 
 /** Starts a member with a fixed id, which may be a witness. Rejects as `startReplica` does. */
@@ -60,15 +66,14 @@ export async function startMember<Query, Answer>(
   const warnings = new ReplicaWarnings(warn);
   const place = fixedPlaceOf(options, warn, warnings, options.raft);
   const mayEnd = setting.isGuest === true && place.isAlone;
-  const given = isForWitness(options)
-    ? options
-    : { ...options, stateMachine: stateMachineOf(options.stateMachine, warn) };
+  if (!isForWitness(options)) checkGiven(options.stateMachine);
   const complete = {
-    ...given,
+    ...options,
     ...place,
     onFunctionError: warn,
     onMissing:
-      given.onMissing ?? ((missing: Missing) => warn(repairWarning(`node ${given.id}`, missing))),
+      options.onMissing ??
+      ((missing: Missing) => warn(repairWarning(`node ${options.id}`, missing))),
     buffers: nodeBuffers(),
     clock: mayEnd ? new GuestClock() : new NodeClock(),
   };
@@ -146,32 +151,53 @@ export function withinProcess<
 type InDirectory<Options> = Omit<Options, "disk" | "random" | "memoryBytesMax"> &
   Pick<StartOptions<never, unknown>, "memoryBytesMax" | "onFlightRecord">;
 
+type WithGivenMachine<Query, Answer> = Omit<ReplicaOptions<Query, Answer>, "stateMachine"> & {
+  readonly stateMachine: GivenMachine<Query, Answer>;
+};
+
 /**
- * Opens a replica in `dataDir`, which stays locked until the replica is closed. If it has only the remains
+ * Opens a replica in `dataDir`, which stays locked until the replica is closed, and its state machine is disposed of. If it has only the remains
  * of a log, `onFunctionError` gets a warning.
  */
 export async function openInDirectory<Query, Answer>(
   dataDir: string,
-  options: InDirectory<ReplicaOptions<Query, Answer>> | InDirectory<WitnessOptions>,
-  { claimed, onClaimed, onEnded }: StartSetting,
+  options: InDirectory<WithGivenMachine<Query, Answer>> | InDirectory<WitnessOptions>,
+  { claimed, onClaimed, onEnded, shard = 0 }: StartSetting,
 ): Promise<Replica<Query, Answer>> {
   const onFlightRecord = guardedListener(options.onFlightRecord, options.onFunctionError);
   checkWanted(options.signal);
   const lock = claimed ?? (await claimDirectory(dataDir, options.signal));
+  let made: MadeMachine<Query, Answer> | undefined;
+  const release = async (): Promise<void> => {
+    await made?.dispose();
+    await lock.release();
+  };
   try {
     onClaimed?.();
     const warning = await remainsWarning(lock.path, "fixed");
     if (warning !== undefined) options.onFunctionError?.(warning);
-    const disk = new NodeDisk(lock.path);
-    const replica = await openReplica({ ...withinProcess(options), disk, poolWaitMs });
+    const ports = { disk: new NodeDisk(lock.path), poolWaitMs };
+    const open = async (): Promise<Replica<Query, Answer>> => {
+      if (isForWitness(options)) return openReplica({ ...withinProcess(options), ...ports });
+      made = await makeMachine(options.stateMachine, {
+        shard,
+        group: 0,
+        clock: options.clock,
+        signal: options.signal,
+        openFolder: () => openMemberFolder(lock.path),
+        warn: (problem) => options.onFunctionError?.(problem),
+      });
+      return openReplica({ ...withinProcess(options), ...ports, stateMachine: made.machine });
+    };
+    const replica = await open();
     const recorded = recordFailure(replica, claimed?.path ?? dataDir, onFlightRecord);
     return new LockedReplica(replica, recorded, async () => {
       await onEnded?.();
-      await lock.release();
+      await release();
     });
   } catch (error) {
     await options.network.close();
-    await lock.release();
+    await release();
     throw error;
   }
 }

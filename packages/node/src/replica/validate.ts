@@ -2,11 +2,11 @@ import { type NodeId, RaftError, type RaftOptions, shown, shownForNumber } from 
 import {
   checkStateMachine,
   frameBytesMaxDefault,
+  type GivenMachine,
   isMaker,
   registryOf,
   requiredFrameBytes,
   type StateMachine,
-  type StateMachineMaker,
   machineFrom,
 } from "@quorate/runtime";
 import { formatAddress } from "../addresses/address.ts";
@@ -68,11 +68,16 @@ export function refuseWitness(options: object, reason: string): void {
   throw new RaftError("invalid_options", `witness cannot be used here: ${reason}. ${remedy}`);
 }
 
-/** The state machine that `given` is or makes. Typed state gives its warnings to `warn`. Throws `invalid_options`. */
+/** The state machine of an instance. Typed state gives its warnings to `warn`. Throws `invalid_options`. */
 export function stateMachineOf<Query, Answer>(
-  given: StateMachine<Query, Answer> | StateMachineMaker<Query, Answer>,
+  given: GivenMachine<Query, Answer>,
   warn: (error: unknown) => void,
 ): StateMachine<Query, Answer> {
+  if (typeof given === "function" || (isMaker(given) && given.openIn !== undefined)) {
+    const reason =
+      "with discover, the state must be in memory, and stateMachine cannot be a function";
+    throw new RaftError("invalid_options", `${reason}: use fixed members, with id and cluster`);
+  }
   const machine = isMaker(given) ? machineFrom(given, new NodeClock()) : given;
   checkStateMachine(machine);
   const registry = registryOf(machine);

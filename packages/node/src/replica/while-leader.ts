@@ -1,5 +1,5 @@
 import { RaftError, type Term } from "@quorate/core";
-import { LeaderWork, type Replica } from "@quorate/runtime";
+import { innerOf, LeaderWork, type Replica } from "@quorate/runtime";
 import { NodeClock } from "../system/clock.ts";
 import { printWarning } from "../system/warnings.ts";
 
@@ -33,7 +33,7 @@ export function whileLeader(
     throw new RaftError("invalid_argument", reason);
   }
   const running = new LeaderWork(replica, work, {
-    clock: new NodeClock(),
+    clock: innerOf(replica).simulated?.clock ?? new NodeClock(),
     newAbortController: () => new AbortController(),
     warn: printWarning,
   });

@@ -1,6 +1,12 @@
 /** The time from a write to the next check of the files, and between two checks, in milliseconds. */
 export const fileCheckMs = 1000;
 
+/** The name of the folder that a state machine gets in the directory of its log. */
+export const machineFolderName = "state-machine";
+
+/** For each durable state machine in such a folder, a function that tells whether its files were deleted. */
+export const machineFolders: WeakMap<object, () => Promise<boolean>> = new WeakMap();
+
 /** What a replica has found out about files of its log that somebody has deleted or moved. */
 export interface FileTrouble {
   /** The name of one of the files, and how many there are. */

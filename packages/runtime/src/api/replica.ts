@@ -268,7 +268,7 @@ export interface SnapshotTaken {
  * One member of a group that replicates a state machine. Every call settles: with a result, or with a
  * `RaftError` whose `outcome` says whether anything happened.
  */
-export interface Replica<Query, Answer> extends ReplicaLeadership {
+export interface Replica<Query, Answer> extends ReplicaLeadership, AsyncDisposable {
   readonly id: NodeId;
 
   /** The members of the group, and how to change them. */

@@ -109,6 +109,22 @@ export interface StateMachine<Query, Answer> {
    * its `restore`.
    */
   readonly snapshots?: MemorySnapshots | DurableSnapshots | undefined;
+  /**
+   * Releases what the state machine holds, such as a database. If `startReplica` or a host was given a
+   * function that has made this state machine, it calls this method once, after the replica has closed. It
+   * waits for 10 seconds at most, and an error only causes a warning. `exactlyOnce` passes the call on.
+   */
+  [Symbol.asyncDispose]?(): PromiseLike<void>;
+  /** Is called instead of `Symbol.asyncDispose` if that is missing. */
+  [Symbol.dispose]?(): void;
+}
+
+/** Calls the method with which `machine` releases what it holds, if it has one. */
+export async function disposeOf(
+  machine: Pick<StateMachine<never, unknown>, typeof Symbol.asyncDispose | typeof Symbol.dispose>,
+): Promise<void> {
+  if (machine[Symbol.asyncDispose] === undefined) machine[Symbol.dispose]?.();
+  else await machine[Symbol.asyncDispose]?.();
 }
 
 /** Snapshots of a state that lives in memory: the replica stores them in full. */

@@ -8,7 +8,9 @@ export type Subcode =
   /** With `busy`: the leader lacks memory for the command. Sending less does not help. */
   | "no_memory"
   /** With `busy`: the leader takes no new idempotency key for now. Other commands are not affected. */
-  | "no_key_space";
+  | "no_key_space"
+  /** With `snapshot_failed`: a durable state machine lacks entries that the log no longer has. */
+  | "state_lost";
 
 /** All instances of the library that a process has loaded use the same key. */
 const key: unique symbol = Symbol.for("quorate.subcode");

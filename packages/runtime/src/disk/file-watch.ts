@@ -1,6 +1,12 @@
 import { asError, none, orElse } from "@quorate/core";
 import type { MissingFileFinder, MissingFiles } from "@quorate/wal";
-import { fileCheckMs, type FileTrouble, type FileWatch } from "../api/file-watch.ts";
+import {
+  fileCheckMs,
+  type FileTrouble,
+  type FileWatch,
+  machineFolderName,
+  machineFolders,
+} from "../api/file-watch.ts";
 import type { Timer } from "../api/ports.ts";
 import type { ComponentsWith } from "../base/components.ts";
 import { Scope } from "../time/scope.ts";
@@ -124,18 +130,26 @@ export class LogFileWatch implements FileWatch {
     this.#timer?.cancel();
   }
 
+  /** The folder of a durable state machine counts like the open segment, since no snapshot can replace it. */
+  async #find(): Promise<MissingFiles | undefined> {
+    const missing = await this.#finder.find();
+    if (missing !== undefined) return missing;
+    const isDeleted = await machineFolders.get(this.#components.options.stateMachine)?.();
+    return isDeleted ? { names: [machineFolderName], role: "open", isProven: true } : undefined;
+  }
+
   /** What is still missing at a second look. A look that takes too long leaves things as they were known. */
   async #findTwice(): Promise<MissingFiles | undefined> {
     const find = async (): Promise<MissingFiles | undefined> => {
       if (!this.#isWatching) return undefined;
-      return (await this.#scope.within(patienceMs, this.#finder.find())) ?? this.#finder.known();
+      return (await this.#scope.within(patienceMs, this.#find())) ?? this.#finder.known();
     };
     return (await find()) && find();
   }
 
   async #checkRoutinely(): Promise<void> {
     this.#isChecking = true;
-    const found = await this.#finder.find();
+    const found = await this.#find();
     const missing = this.#hasMissed ? found : undefined;
     this.#isChecking = false;
     this.#hasMissed = found !== undefined;

@@ -1,6 +1,7 @@
 import { type LogIndex, type NodeId, RaftError } from "@quorate/core";
 import type { Disk } from "@quorate/wal";
 import type { FileWatch } from "../api/file-watch.ts";
+import type { Clock } from "../api/ports.ts";
 import type { ReplicaObserver } from "../api/replica-observer.ts";
 import type { CallOptions, Replica, SnapshotTaken } from "../api/replica.ts";
 import { defaultCallTimeoutMs } from "../options/call.ts";
@@ -25,6 +26,10 @@ export interface InnerReplica {
   readonly life?: InstanceLife | undefined;
   /** Present if the replica is a host's, and so may send its calls to other hosts. */
   readonly localCopy?: LocalCopy | undefined;
+  /** What the program gave as the state machine of a group on a host. */
+  readonly givenMachine?: unknown;
+  /** Present if the replica belongs to a test group. */
+  readonly simulated?: Simulated | undefined;
   /** Present if the replica runs on this thread. Its wrappers have the same function. */
   readonly observe?: Observe | undefined;
   /** A replica that has failed or was removed keeps that state, so its status does not tell this. */
@@ -57,6 +62,14 @@ export interface InnerReplica {
   restoredIndex?(): LogIndex | undefined;
   /** Writes a snapshot with content, which has all acknowledged writes, to the empty `disk`. */
   backUpTo?(disk: Disk, options: BackupOptions): Promise<SnapshotTaken>;
+}
+
+/** The time of a replica in a test group, which passes only while the test waits for it. */
+export interface Simulated {
+  /** Whatever works on the replica sets its timers on this clock. */
+  readonly clock: Clock;
+  /** Lets the time pass for as long as `call` needs it. */
+  attend<T>(call: Promise<T>): Promise<T>;
 }
 
 /** Tells `observer` of all that a replica measures from now on. The observer must not throw. */
@@ -118,6 +131,16 @@ export function innerOf(replica: object | undefined): InnerReplica {
  */
 export function retryingTimeoutMsOf(replica: object): number {
   return Math.max(defaultCallTimeoutMs, innerOf(replica).callTimeoutMs ?? 0);
+}
+
+/** Makes `call` on the clock that fits `replica`, which is `real` outside a test group. */
+export function onClockOf<T>(
+  replica: object,
+  real: Clock,
+  call: (clock: Clock) => Promise<T>,
+): Promise<T> {
+  const { simulated } = innerOf(replica);
+  return simulated === undefined ? call(real) : simulated.attend(call(simulated.clock));
 }
 
 /** Calls `backUpTo` of `replica`. Rejects with `invalid_argument` if it has no such method. */

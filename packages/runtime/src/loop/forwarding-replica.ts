@@ -70,4 +70,8 @@ export abstract class ForwardingReplica<Query, Answer> implements Replica<Query,
   close(): Promise<void> {
     return this.#replica.close();
   }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
 }

@@ -99,6 +99,10 @@ export class RunningReplica implements Replica<unknown, unknown> {
     this.#closeWasCalled = true;
     return this.#loop.close();
   }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
 }
 
 function innerOfLoop(loop: ReplicaLoop): InnerReplica {

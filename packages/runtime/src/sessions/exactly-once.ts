@@ -9,6 +9,7 @@ import { MemoryKeeper } from "./memory-keeper.ts";
 import type { SessionTable } from "./table.ts";
 import { sessionTraces } from "./traces.ts";
 import {
+  disposeOf,
   type DurableStateMachine,
   isPromiseLike,
   type StateMachine,
@@ -141,6 +142,10 @@ export class ExactlyOnce<Query, Answer> implements StateMachine<Query, Answer> {
 
   query(query: Query): Answer | Promise<Answer> {
     return this.#inner.query(query);
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return disposeOf(this.#inner);
   }
 
   /**

@@ -11,6 +11,7 @@ import { isPassingDiskError, type SnapshotStore, type StoredSnapshot } from "@qu
 import type { Restorable } from "../state/apply-queue.ts";
 import type { Scope } from "../time/scope.ts";
 import type { StateMachine } from "../api/state-machine.ts";
+import { withSubcode } from "../api/subcode.ts";
 import { failed } from "./capture.ts";
 
 /** Resolves when a read that has met a transient error may be tried again. */
@@ -111,8 +112,9 @@ export async function restoreAtStart(
         ? `has ${appliedIndex}: the state was lost. Check the path of its database. If the database is ` +
           "gone, replace this node by one with a new id, an empty data directory and an empty database"
         : "stores nothing itself: the state was lost";
-    throw failed(
-      `the state machine must store the state up to entry ${index} itself, but ${trouble}`,
+    throw withSubcode(
+      snapshots.kind === "durable" ? "state_lost" : undefined,
+      failed(`the state machine must store the state up to entry ${index} itself, but ${trouble}`),
     );
   }
   const chunks = chunksOf(store, newest);

@@ -1,4 +1,5 @@
 import type { ServerResponse } from "node:http";
+import type { Writable } from "node:stream";
 import { ApiError } from "@quorate/client";
 import {
   answerEvent,
@@ -45,52 +46,77 @@ export interface BatchDeps {
   explain(error: ApiError): ApiError;
 }
 
-/** Carries out `requests` independently of one another, and sends each answer as soon as it is there. */
+/** Carries out the store's `requests`, as `serveBatch` does. */
 export function answerBatch(
   requests: readonly BatchedRequest[],
   response: ServerResponse,
   deps: BatchDeps,
 ): HttpAnswer {
+  const body = (): Promise<void> =>
+    serveBatch(requests, response, {
+      ...deps,
+      answer: (request, timeoutMs) => answerOne(request, timeoutMs, deps),
+      // Renewals must not wait behind others, and their answers are small.
+      mayBeLarge: ({ method }) => method !== "PUT",
+    });
+  return { ...eventsHead, body };
+}
+
+/** How the requests of a batch are served. */
+interface BatchService extends Partial<Omit<BatchDeps, "answer">> {
+  /** `timeoutMs` is what is left of the request's own timeout, if it has one. */
+  answer(request: BatchedRequest, timeoutMs: number | undefined): Promise<HttpAnswer>;
+  mayBeLarge(request: BatchedRequest): boolean;
+}
+
+/**
+ * Carries out `requests` independently of one another, and writes each answer to `events` as soon as it is there.
+ * Rejects afterwards if one of them has met a defect.
+ */
+export async function serveBatch(
+  requests: readonly BatchedRequest[],
+  events: Writable,
+  service: BatchService,
+): Promise<void> {
   const beganAt = performance.now();
   let defect: ApiError | undefined;
   const serve = async (request: BatchedRequest, place: number): Promise<void> => {
     let leave: (() => void) | undefined;
     let answer: HttpAnswer;
     try {
-      leave = deps.admit(request);
-      answer = await answerOne(request, performance.now() - beganAt, deps);
+      leave = service.admit?.(request);
+      const timeoutMs = timeoutMsOf(request, timeoutMsMax);
+      const leftMs = timeoutMs && Math.max(1, Math.ceil(timeoutMs - (performance.now() - beganAt)));
+      answer = await service.answer(request, leftMs);
     } catch (thrown) {
-      const error = deps.explain(apiErrorOf(thrown, request.method === "GET" ? "read" : "write"));
+      const error = apiErrorOf(thrown, request.method === "GET" ? "read" : "write");
       if (error.code === "internal") defect = error;
-      answer = errorAnswer(error);
+      answer = errorAnswer(service.explain?.(error) ?? error);
     }
     const { status, headers, body } = answer;
     const isReplay = "x-quorate-replayed" in headers;
     const json = typeof body === "string" ? body : "{}";
-    await sendEvents(response, answerEvent({ request: place, status, isReplay, json }));
+    await sendEvents(events, answerEvent({ request: place, status, isReplay, json }));
     leave?.();
   };
-  const body = async (): Promise<void> => {
-    // Each request waits for admission by itself.
-    response.setMaxListeners(0);
-    const all = [...requests.entries()];
-    const large = all.filter(([, request]) => mayBeLarge(request)).values();
-    const serveLarge = async (): Promise<void> => {
-      for (const [place, request] of large) if (isOpen(response)) await serve(request, place);
-    };
-    await Promise.all([
-      ...all.filter(([, each]) => !mayBeLarge(each)).map(([place, each]) => serve(each, place)),
-      ...Array.from({ length: Math.min(largeCountMax, all.length) }, serveLarge),
-    ]);
-    response.end();
-    if (defect !== undefined) throw defect;
+  // Each request waits for admission by itself.
+  events.setMaxListeners(0);
+  const all = [...requests.entries()];
+  const large = all.filter(([, request]) => service.mayBeLarge(request)).values();
+  const serveLarge = async (): Promise<void> => {
+    for (const [place, request] of large) if (isOpen(events)) await serve(request, place);
   };
-  return { ...eventsHead, body };
+  await Promise.all([
+    ...all.filter(([, each]) => !service.mayBeLarge(each)).map(([at, each]) => serve(each, at)),
+    ...Array.from({ length: Math.min(largeCountMax, all.length) }, serveLarge),
+  ]);
+  events.end();
+  if (defect !== undefined) throw defect;
 }
 
 function answerOne(
   request: BatchedRequest,
-  waitedMs: number,
+  timeoutMs: number | undefined,
   deps: BatchDeps,
 ): Promise<HttpAnswer> {
   const { method } = request;
@@ -104,17 +130,10 @@ function answerOne(
       `a batch has no ${shortened(method)} ${shortened(path)}: it is for ${allowed}`,
     );
   }
-  const timeoutMs = timeoutMsOf(request, timeoutMsMax);
-  const leftMs = timeoutMs && Math.max(1, Math.ceil(timeoutMs - waitedMs));
-  return deps.answer(resource, { ...request, query }, leftMs);
+  return deps.answer(resource, { ...request, query }, timeoutMs);
 }
 
 /** Whether a batch may have requests for `resource`. */
 export function isBatched(resource: ReturnType<typeof resourceOf>): resource is BatchedResource {
   return kinds.some((kind) => kind === resource?.kind);
-}
-
-/** Renewals must not wait behind others, and their answers are small. */
-function mayBeLarge({ method }: BatchedRequest): boolean {
-  return method !== "PUT";
 }

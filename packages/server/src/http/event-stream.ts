@@ -1,4 +1,4 @@
-import type { ServerResponse } from "node:http";
+import type { Writable } from "node:stream";
 import { setImmediate as nextIteration } from "node:timers/promises";
 import type { ApiError } from "@quorate/client";
 import { endEvent, eventStreamType } from "@quorate/client/internal";
@@ -19,7 +19,7 @@ export const streamHead: Omit<HttpAnswer, "body"> = {
 };
 
 /** Whether more can be written to `response`. */
-export function isOpen(response: ServerResponse): boolean {
+export function isOpen(response: Writable): boolean {
   return !response.destroyed && !response.writableEnded;
 }
 
@@ -27,7 +27,7 @@ export function isOpen(response: ServerResponse): boolean {
  * Writes, and waits until the socket drains. The timeout of the socket ends the wait for a client that never
  * reads.
  */
-export async function sendEvents(response: ServerResponse, text: string): Promise<void> {
+export async function sendEvents(response: Writable, text: string): Promise<void> {
   if (!isOpen(response) || response.write(text)) return;
   await new Promise<void>((resolve) => {
     const finish = (): void => {
@@ -41,7 +41,7 @@ export async function sendEvents(response: ServerResponse, text: string): Promis
 }
 
 /** Ends a stream of events. Says why, unless the client is not reading. */
-export function endStream(response: ServerResponse, error: ApiError): void {
+export function endStream(response: Writable, error: ApiError): void {
   if (!isOpen(response)) return;
   if (response.writableNeedDrain) response.destroy();
   else response.end(endEvent(error));

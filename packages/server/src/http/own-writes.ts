@@ -12,9 +12,27 @@ import { type Admin, type Caller, type Idempotency, restoreOf } from "@quorate/s
 export function sealOf(admin: Admin, { user }: Caller, session: LogIndex): string | undefined {
   const since = restoreOf(admin)?.revision;
   if (user === "") return since?.toString(36);
-  const signer = createHmac("sha256", Buffer.from(admin.access.secret, "latin1"));
-  signer.update(`session ${since === undefined ? "" : `${since}/`}${session} ${user}`);
+  const secret = Buffer.from(admin.access.secret, "latin1");
+  return sealWith(secret, `${since === undefined ? "" : `${since}/`}${session}`, user);
+}
+
+/** What only a holder of `secret` can make, and shows that `user` has opened `session`. */
+export function sealWith(secret: Uint8Array, session: LogIndex | string, user: string): string {
+  const signer = createHmac("sha256", secret).update(`session ${session} ${user}`);
   return signer.digest("base64url").slice(0, 22);
+}
+
+/** Whether `headers` have `seal`. The time that this takes gives nothing away. */
+export function hasSeal(headers: IncomingHttpHeaders, seal: string): boolean {
+  const [one, other] = [Buffer.from(String(headers[sealHeader])), Buffer.from(seal)];
+  return one.length === other.length && timingSafeEqual(one, other);
+}
+
+/** The key that the group sees in place of the idempotency key of `user`. */
+export function ownKeyOf(user: string, key: string): Buffer {
+  return createHash("sha256")
+    .update(JSON.stringify([user, key]))
+    .digest();
 }
 
 /** Throws unless `headers` show that `caller` has opened `session`. Only a user must send a seal. */
@@ -36,9 +54,7 @@ export function checkSeal(
     const advice = `send the seal of the session in ${sealHeader}, or upgrade the client`;
     throw new ApiError("permission_denied", `the store controls access: ${advice}`);
   }
-  const [one, other] = [Buffer.from(String(given)), Buffer.from(seal)];
-  const isSame = one.length === other.length && timingSafeEqual(one, other);
-  if (admin.access.secret !== "" && isSame) return;
+  if (admin.access.secret !== "" && hasSeal(headers, seal)) return;
   const or = restoreOf(admin) === undefined ? "" : ", or is from before the store was restored";
   throw new ApiError("session_expired", `the session is not one of this user${or}: open another`);
 }
@@ -52,6 +68,5 @@ export function ownIdempotencyOf(
   const idempotency = idempotencyOf(headers);
   if (idempotency?.kind === "command") checkSeal(admin, caller, idempotency.session, headers);
   if (idempotency?.kind !== "once" || caller.user === "") return idempotency;
-  const hash = createHash("sha256").update(JSON.stringify([caller.user, idempotency.key]));
-  return { kind: "once", key: hash.digest().toString("latin1") };
+  return { kind: "once", key: ownKeyOf(caller.user, idempotency.key).toString("latin1") };
 }

@@ -1,16 +1,21 @@
-import type { IncomingHttpHeaders } from "node:http";
-import { PassThrough, type Readable } from "node:stream";
 import { ApiError } from "@quorate/client";
 import { apiErrorOf, eventStreamType, jsonBytesMax, splitTarget } from "@quorate/client/internal";
 import { RaftError, shown } from "@quorate/core";
 import type { Warn } from "@quorate/node";
-import { checkHost } from "../http/admission/host.ts";
-import { bytesOf, errorAnswer, headersOf, jsonAnswer, type WholeAnswer } from "../http/answer.ts";
+import { errorAnswer, headersOf, jsonAnswer } from "../http/answer.ts";
 import { streamHead } from "../http/event-stream.ts";
 import { HttpPage } from "../http/page.ts";
 import { methodNotAllowed, refuseOtherThanJson } from "../http/refusal.ts";
 import { loadPageFiles } from "../page/files.ts";
 import { type CallRoute, routeOf } from "./routes.ts";
+import {
+  bodyOf,
+  checkBlindAccess,
+  checkSameOrigin,
+  forAWhile,
+  undecided,
+  whole,
+} from "./serving.ts";
 import type { MountedStore } from "./source.ts";
 import type { Visit, VisitAnswer } from "./visit.ts";
 
@@ -67,26 +72,21 @@ export class Mount {
   }
 
   /** Rejects unless the application grants something. Nothing of its errors reaches the visitor. */
-  async #rightOf({ request, headers, socket }: Visit): Promise<Right> {
+  async #rightOf(visit: Visit): Promise<Right> {
     if (this.#access === undefined) {
       throw new ApiError("forbidden", "nobody may see this page: createDashboard needs access");
     }
-    // A function that ignores the request cannot tell its user from a website that the user visits.
-    if (this.#access.length === 0) {
-      const subject = "unless its function access takes the request and checks a login, this page";
-      checkHost(String(headers[":authority"] ?? headers.host ?? ""), socket, subject);
-    }
+    checkBlindAccess(this.#access, visit, "page");
     let right: unknown;
     try {
-      right = await this.#access(request);
+      right = await this.#access(visit.request);
       if (right === "read" || right === "change") return right;
       if (right !== "none" && Boolean(right)) {
         const message = `access must return "none", "read" or "change": got ${shown(right)}`;
         throw new RaftError("invalid_options", message);
       }
     } catch (cause) {
-      const message = "the application could not decide about access: see its log";
-      throw new ApiError("internal", message, { outcome: "not-applied", cause });
+      throw undecided(cause);
     }
     throw new ApiError("forbidden", "log in to the application as somebody who may see this page");
   }
@@ -108,7 +108,7 @@ export class Mount {
       refuseOtherThanJson(visit);
       headers["content-type"] = "application/json";
     }
-    const sent = method === "POST" && { body: await bodyOf(visit) };
+    const sent = method === "POST" && { body: await bodyOf(visit, jsonBytesMax) };
     const relay = await this.#store.relay();
     const path = query === "" ? route.path : `${route.path}?${query}`;
     const { signal, isClosing } = visit;
@@ -134,78 +134,4 @@ export class Mount {
       body: isEvents ? forAWhile(body, isClosing) : body,
     };
   }
-}
-
-function whole(answer: WholeAnswer): VisitAnswer {
-  const body = bytesOf(answer);
-  return { status: answer.status, headers: headersOf(answer, body.length), body };
-}
-
-async function bodyOf(visit: Visit): Promise<Uint8Array> {
-  const chunks: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const chunk of visit.body()) {
-    bytes += chunk.length;
-    if (bytes > jsonBytesMax) {
-      throw new ApiError("too_large", `the body has more than ${jsonBytesMax} bytes`);
-    }
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
-}
-
-/**
- * How long a stream of events lasts, in milliseconds. Then the page asks again, and so does the mount ask the
- * application. Where it cannot be seen that the server closes, this is also how long a stream delays that.
- */
-const lifeMs = { seen: 30_000, unseen: 5000 };
-/** How often to look whether the server closes, in milliseconds: it has no event for that. */
-const lookMs = 200;
-
-/** `events` until their time is over, or `isClosing`. What is cut off of the last one is never dispatched. */
-function forAWhile(events: Readable, isClosing: (() => boolean) | undefined): Readable {
-  const passed = new PassThrough();
-  const endMs = performance.now() + (isClosing === undefined ? lifeMs.unseen : lifeMs.seen);
-  const timer = setInterval(() => {
-    if (performance.now() < endMs && isClosing?.() !== true) return;
-    // A visitor who does not read would hold the connection.
-    if (passed.writableEnded) return void passed.destroy();
-    events.unpipe(passed);
-    passed.end();
-  }, lookMs).unref();
-  passed.once("close", () => {
-    clearInterval(timer);
-    events.destroy();
-  });
-  events.on("error", () => passed.destroy());
-  events.once("close", () => {
-    if (!events.readableEnded) passed.destroy();
-  });
-  return events.pipe(passed);
-}
-
-/**
- * Throws `forbidden` if a browser makes the request for a page of another origin: it may add the cookies of
- * the application's login. Browsers send `sec-fetch-site` only with HTTPS and to this machine, but `origin`
- * with every `POST`, and whenever another origin is to read the answer. Other programs send neither.
- */
-function checkSameOrigin(headers: IncomingHttpHeaders): void {
-  const { origin, "sec-fetch-site": site } = headers;
-  if (site === "same-origin" || site === "none") return;
-  if (site !== undefined) throw new ApiError("forbidden", "the request comes from another site");
-  if (origin === undefined) return;
-  const hosts = [headers.host, headers[":authority"], headers["x-forwarded-host"]];
-  const own = hosts.map((host) =>
-    String(host ?? "")
-      .split(",")[0]
-      ?.trim()
-      .toLowerCase(),
-  );
-  const [, host] = /^https?:\/\/(.+)$/.exec(origin.toLowerCase()) ?? [];
-  if (host !== undefined && own.includes(host)) return;
-  throw new ApiError(
-    "forbidden",
-    "the request comes from another origin; behind a proxy, pass on the header host with its port, " +
-      "or set x-forwarded-host",
-  );
 }

@@ -1,15 +1,15 @@
-import { hasCode, ignoreError, messageOf, RaftError } from "@quorate/core";
+import { hasCode, ignoreError, isTransient, type LogIndex, RaftError } from "@quorate/core";
 import {
-  type ArgumentSchema,
   type CallOptions,
-  checkCommandBytes,
   type Clock,
+  type CommandOfSession,
   demandTerm,
+  encodeSessionCommand,
   idempotencyKeyOf,
   innerOf,
   type InstanceLife,
-  issuesText,
   type LocalCopy,
+  outcomeOfNamed,
   type Proposer,
   proposeWithKey,
   type ReadOptions,
@@ -18,15 +18,19 @@ import {
   retryingTimeoutMsOf,
   Scope,
   type Session,
+  stampOf,
   type TermOption,
   throwNotApplied,
 } from "@quorate/runtime";
-import { copyOf, isObject, itemsOf } from "../values/plain.ts";
+import { encodeData } from "../values/encoder.ts";
+import { itemsOf } from "../values/plain.ts";
+import { argumentsOf, ownArguments } from "./arguments.ts";
 import { encodeTypedCommand } from "./command.ts";
 import type { Definition } from "./definition.ts";
-import type { Formats } from "./format.ts";
+import type { Formats, TypedFormat } from "./format.ts";
+import { type LiveAnswer, type LiveOptions, LiveQueries } from "./live.ts";
 import type { DistantQuery, NewFieldsQuery, ReplicatedQuery } from "./machine.ts";
-import { decodeTypedResult, type TypedResult } from "./result.ts";
+import { decodeTypedResult, encodeAnswer, valueOf } from "./result.ts";
 
 /** A replica that was started with typed state. */
 export type ReplicatedReplica = Replica<ReplicatedQuery, unknown>;
@@ -36,12 +40,38 @@ const openingMs = 10_000;
 /** How often a replica of a host is asked whether its group has a newer format, in milliseconds. */
 const formatMs = 1000;
 
-/** What a caller demands of a command. */
-interface Conditions {
-  readonly ifTerm: TermOption["ifTerm"];
-  /** The idempotency key, if any. */
-  readonly key: Uint8Array | undefined;
+/** How long a rehearsal waits for a leader, in milliseconds. */
+const rehearsalMs = 250;
+/** How long a command waits for a deploy by default, and how often it is tried meanwhile, in milliseconds. */
+const deployMs = { max: 3_600_000, retry: 250 };
+
+/** The options of a command. */
+export interface CommandOptions extends CallOptions, TermOption {
+  readonly idempotencyKey?: unknown;
+  readonly waitsForDeploy?: boolean | undefined;
 }
+
+/** The number of a command in the session of a remote client. */
+export type SessionPlace = Pick<CommandOfSession, "session" | "sequence" | "floor">;
+
+/** What a caller demands of a command. With neither a key nor a place, it goes into this caller's session. */
+interface Conditions {
+  readonly ifTerm?: TermOption["ifTerm"];
+  /** The idempotency key, if any. */
+  readonly key?: Uint8Array | undefined;
+  readonly place?: SessionPlace | undefined;
+  /** Whether the result must have the first format, which every client reads. */
+  readonly isRemote?: boolean;
+}
+
+/** What a caller has in one group. */
+interface Opened {
+  readonly session: Session;
+  readonly proposer: Proposer;
+  readonly originCount: number;
+}
+
+const formatQuery: NewFieldsQuery = { kind: "new-fields", isForFormat: true };
 
 /** Makes the calls of a definition on one replica. Its commands share a session. */
 export class Caller {
@@ -55,19 +85,18 @@ export class Caller {
   /** The format that the replica has switched to. It is known before there is a session. */
   #used: () => number = () => 1;
   /** Each group needs a session, and the initial fields before any command. */
-  #opened:
-    | { readonly session: Session; readonly proposer: Proposer; readonly originCount: number }
-    | undefined;
+  #opened: Opened | undefined;
   #opening: Promise<void> | undefined;
   /** Defined if the state may be on another host, where only plain data arrives. */
   readonly #local: LocalCopy | undefined;
   #formatAskedMs = -Infinity;
+  #live: LiveQueries<ReplicatedQuery, unknown> | undefined;
 
   constructor(definition: Definition, replica: ReplicatedReplica, clock: Clock, formats: Formats) {
     this.#definition = definition;
     this.#replica = replica;
     this.#life = innerOf(replica).life;
-    this.#clock = clock;
+    this.#clock = innerOf(replica).simulated?.clock ?? clock;
     this.#timeoutMs = retryingTimeoutMsOf(replica);
     this.#formats = formats;
     this.#local = innerOf(replica).localCopy;
@@ -76,38 +105,125 @@ export class Caller {
   async command(
     name: string,
     given: readonly unknown[],
-    options: CallOptions & TermOption & { readonly idempotencyKey?: unknown },
+    options: CommandOptions,
   ): Promise<unknown> {
-    const scope = Scope.ofCall(this.#clock, options, this.#timeoutMs);
+    if (options.waitsForDeploy === true) return this.#onceDeployed(name, given, options);
+    const scope = this.scopeOf(options);
     const { idempotencyKey, ifTerm } = options;
     const key = idempotencyKey === undefined ? undefined : idempotencyKeyOf(idempotencyKey);
-    const args = await this.#arguments(name, given, scope, innerOf(this.#replica).commandBytesMax);
-    let outcome: TypedResult | undefined;
-    while (outcome === undefined) {
-      const originCount = this.#originCount;
-      try {
-        outcome = await this.#propose(name, args, { key, ifTerm }, scope);
-      } catch (error) {
-        // A command that was refused while the replica changed its group is made again.
-        const isRefused = error instanceof RaftError && error.outcome === "not-applied";
-        if (!isRefused || originCount === this.#originCount) throw error;
-      }
-    }
-    if (outcome.isThrown) throw outcome.value;
-    return outcome.value;
+    const { commandBytesMax } = innerOf(this.#replica);
+    const args = await argumentsOf(this.#definition, name, given, scope, commandBytesMax);
+    const { format, result } = await this.propose(name, args, { key, ifTerm }, scope);
+    return valueOf(format.decodeResult(result, this.#definition.errors));
   }
 
   async query(name: string, given: readonly unknown[], options: ReadOptions): Promise<unknown> {
-    const scope = Scope.ofCall(this.#clock, options, this.#timeoutMs);
-    const args = await this.#arguments(name, given, scope, Infinity);
+    const scope = this.scopeOf(options);
+    const args = await argumentsOf(this.#definition, name, given, scope);
     const left = { ...options, ...scope.left };
     if (this.#local === undefined) {
       return (await this.#replica.read({ kind: "query", name, args }, left)).answer;
     }
-    const query: DistantQuery = { kind: "query", name, args, encodesErrors: true };
-    const [answer, thrown] = itemsOf((await this.#replica.read(query, left)).answer);
+    const [answer, thrown] = itemsOf((await this.#replica.read(distant(name, args), left)).answer);
     if (!(thrown instanceof Uint8Array)) return answer;
     throw decodeTypedResult(thrown, this.#definition.errors).value;
+  }
+
+  /** See `Replicated.watch`. */
+  async *watch(name: string, given: readonly unknown[], options: CallOptions): AsyncGenerator {
+    if (options.signal?.aborted === true) return;
+    const scope = this.scopeOf(options);
+    const args = await argumentsOf(this.#definition, name, given, scope);
+    for await (const { bytes } of this.follow(name, args, scope.left)) {
+      yield valueOf(decodeTypedResult(bytes, this.#definition.errors));
+    }
+  }
+
+  /** Starts the scope of a call. Throws as `Scope.ofCall` does. */
+  scopeOf(options: CallOptions): Scope {
+    return Scope.ofCall(this.#clock, options, this.#timeoutMs);
+  }
+
+  /** Resolves with the encoded result of a query whose arguments are valid. */
+  async answer(name: string, args: readonly unknown[], options: CallOptions): Promise<Uint8Array> {
+    return resultOfDistant((await this.#replica.read(distant(name, args), options)).answer);
+  }
+
+  /** Follows the encoded results of a query whose arguments are valid. */
+  follow(
+    name: string,
+    args: readonly unknown[],
+    options: LiveOptions,
+  ): AsyncGenerator<LiveAnswer, void> {
+    const [replica, clock] = [this.#replica, this.#clock];
+    this.#live ??= new LiveQueries({ replica, clock, probe: formatQuery, encode: resultOfDistant });
+    return this.#live.follow(encodeData([name, args]).toBase64(), distant(name, args), options);
+  }
+
+  /** Proposes a command whose arguments are valid, and resolves with its encoded result. */
+  async propose(
+    name: string,
+    args: readonly unknown[],
+    conditions: Conditions,
+    scope: Scope,
+  ): Promise<{ readonly format: TypedFormat; readonly result: Uint8Array }> {
+    const { key, place, ifTerm, isRemote = false } = conditions;
+    for (;;) {
+      const originCount = this.#originCount;
+      try {
+        demandTerm(this.#replica, ifTerm);
+        const opened = this.#opened?.originCount === originCount ? this.#opened : undefined;
+        const { session, proposer } = opened ?? (await this.#untilOpened(scope));
+        if (this.#local !== undefined) this.#followFormat();
+        // However often it is repeated, and whenever the group switches, it keeps these bytes. A command with
+        // a key must also have the same bytes in every process, so it always has the first format.
+        const formatMax = key === undefined && !isRemote ? this.#formats.newest : 1;
+        const format = this.#formats.at(Math.min(this.#used(), formatMax));
+        const command = format.encodeCommand({ name, args, fields: undefined });
+        if (this.#definition.rehearse) await this.#rehearse(command, scope);
+        const left =
+          ifTerm === undefined ? scope.leftToWrite() : { ifTerm, ...scope.leftToWrite() };
+        const { result } = await (place !== undefined
+          ? this.#proposeAt(place, proposer, command, left)
+          : key === undefined
+            ? session.propose(command, left)
+            : proposeWithKey({ replica: proposer, clock: this.#clock }, key, command, left));
+        return { format, result };
+      } catch (error) {
+        // A command that was refused while the replica changed its group is made again.
+        if (!isRefusal(error) || originCount === this.#originCount) throw error;
+      }
+    }
+  }
+
+  /** Opens a session for a remote client, and resolves with its id. */
+  async openSession(ttlMs: number, scope: Scope): Promise<LogIndex> {
+    const { proposer } = await this.#untilOpened(scope);
+    const open = encodeSessionCommand({ kind: "open", stamp: stampOf(this.#clock.wall()), ttlMs });
+    return (await proposer.propose(open, scope.leftToWrite())).index;
+  }
+
+  /**
+   * Reads the secret that all handlers of the group share. If there is none, the group gets `candidate`. The
+   * latest proposal counts, so that replicas agree again after one has lost the secret to an older version.
+   */
+  async readSecret(candidate: Uint8Array, scope: Scope): Promise<Uint8Array> {
+    const query: NewFieldsQuery = { kind: "new-fields", isForSecret: true };
+    const { answer } = await this.#replica.read(query, scope.left);
+    if (answer instanceof Uint8Array) return answer;
+    if (answer !== undefined) {
+      throw new RaftError(
+        "unavailable",
+        "the replica that has answered has an older version of Quorate",
+      );
+    }
+    const { session } = await this.#untilOpened(scope);
+    const args = [undefined, candidate];
+    await session.propose(
+      encodeTypedCommand({ name: undefined, args, fields: undefined }),
+      scope.left,
+    );
+    return this.readSecret(candidate, scope);
   }
 
   /** How many groups the replica has been in. */
@@ -115,27 +231,56 @@ export class Caller {
     return this.#life?.originCount ?? 1;
   }
 
-  async #propose(name: string, args: unknown[], { key, ifTerm }: Conditions, scope: Scope) {
-    demandTerm(this.#replica, ifTerm);
+  async #untilOpened(scope: Scope): Promise<Opened> {
     while (this.#opened?.originCount !== this.#originCount) {
       this.#opening ??= this.#open().finally(() => (this.#opening = undefined));
       await scope.wait("a leader: is a majority of the group running?", this.#opening);
     }
-    const { session, proposer } = this.#opened;
-    if (this.#local !== undefined) this.#followFormat();
-    // However often it is repeated, and whenever the group switches, it keeps these bytes. A command with a
-    // key must also have the same bytes in every process, so it always has the first format.
-    const formatMax = key === undefined ? this.#formats.newest : 1;
-    const format = this.#formats.at(Math.min(this.#used(), formatMax));
-    const command = format.encodeCommand({ name, args, fields: undefined });
-    if (this.#definition.rehearse) {
-      await this.#replica.read({ kind: "rehearse", command }, scope.left).catch(throwNotApplied);
+    return this.#opened;
+  }
+
+  /** The client repeats the command itself. A repetition here would hide from it that there were two attempts. */
+  async #proposeAt(
+    place: SessionPlace,
+    proposer: Proposer,
+    command: Uint8Array,
+    left: CallOptions,
+  ) {
+    const stamp = stampOf(this.#clock.wall());
+    const numbered = encodeSessionCommand({ kind: "command", stamp, ...place, command });
+    return outcomeOfNamed(await proposer.propose(numbered, left));
+  }
+
+  /** Each attempt has the usual timeout, so that a command which is lost on its way is soon repeated. */
+  async #onceDeployed(name: string, given: readonly unknown[], options: CommandOptions) {
+    const scope = Scope.ofCall(this.#clock, options, deployMs.max);
+    const args = ownArguments(name, given);
+    for (;;) {
+      const timeoutMs = Math.min(this.#timeoutMs, scope.leftMs);
+      try {
+        return await this.command(name, args, { ...options, timeoutMs, waitsForDeploy: false });
+      } catch (error) {
+        const mayPass = hasCode(error, "unsupported_version") || isTransient(error);
+        if (!isRefusal(error) || !mayPass || scope.isOverdue(2 * deployMs.retry)) throw error;
+      }
+      await scope.pause("every member to have the command", deployMs.retry);
     }
-    const left = ifTerm === undefined ? scope.leftToWrite() : { ifTerm, ...scope.leftToWrite() };
-    const { result } = await (key === undefined
-      ? session.propose(command, left)
-      : proposeWithKey({ replica: proposer, clock: this.#clock }, key, command, left));
-    return format.decodeResult(result, this.#definition.errors);
+  }
+
+  /** Throws only the verdict of the rehearsal. Whatever else is wrong, the write itself meets as it would without one. */
+  async #rehearse(command: Uint8Array, scope: Scope): Promise<void> {
+    for (const consistency of ["linearizable", "local"] as const) {
+      const timeoutMs = Math.max(1, Math.min(rehearsalMs, scope.leftMs / 4));
+      try {
+        await this.#replica.read(
+          { kind: "rehearse", command },
+          { ...scope.left, timeoutMs, consistency },
+        );
+        return;
+      } catch (error) {
+        if (!(error instanceof RaftError) || error.code === "invalid_argument") throw error;
+      }
+    }
   }
 
   /** Until it is known that the group has switched, commands keep the older format, which stays valid. */
@@ -144,8 +289,7 @@ export class Caller {
     const nowMs = this.#clock.now();
     if (nowMs - this.#formatAskedMs < formatMs) return;
     this.#formatAskedMs = nowMs;
-    const query: NewFieldsQuery = { kind: "new-fields", isForFormat: true };
-    this.#replica.read(query, { consistency: "local" }).then(({ answer }) => {
+    this.#replica.read(formatQuery, { consistency: "local" }).then(({ answer }) => {
       if (typeof answer === "number" && answer > this.#used()) this.#used = () => answer;
     }, ignoreError);
   }
@@ -161,21 +305,6 @@ export class Caller {
           : Promise.reject(new RaftError("closed", "this instance has joined another group")),
       status: () => replica.status(),
     };
-  }
-
-  #arguments(
-    name: string,
-    given: readonly unknown[],
-    scope: Scope,
-    bytesMax = Infinity,
-  ): unknown[] | Promise<unknown[]> {
-    const schemas = this.#definition.schemas.get(name);
-    if (schemas === undefined) return ownArguments(name, given, bytesMax);
-    // A schema may make an argument smaller, so the limit applies to what it returns.
-    return scope.wait(
-      "a schema",
-      validArguments(name, ownArguments(name, given), schemas, bytesMax),
-    );
   }
 
   /** Opens the session, and puts new initial fields into the log. Resolves without one if time runs out. */
@@ -212,56 +341,16 @@ export class Caller {
   }
 }
 
-/** How many bytes the encoding of `item` takes at least, without the contents of the values that it holds. */
-function leastBytesOf(item: unknown): number {
-  if (typeof item === "string") return item.length;
-  if (!isObject(item)) return 0;
-  if (Array.isArray(item) || item instanceof Uint8Array) return item.length;
-  return item instanceof Map || item instanceof Set ? item.size : 0;
+function isRefusal(error: unknown): boolean {
+  return error instanceof RaftError && error.outcome === "not-applied";
 }
 
-/**
- * A copy of the arguments of `name`, whose caller may go on to change them. Throws `invalid_argument`, or
- * `too_large` as soon as their encoding is certain to have more than `bytesMax`.
- */
-export function ownArguments(
-  name: string,
-  args: readonly unknown[],
-  bytesMax: number = Infinity,
-): unknown[] {
-  try {
-    const copies = new Map<object, object>();
-    let bytes = 0;
-    const onItem = (item: unknown): void => {
-      const count = leastBytesOf(item);
-      // An object that occurs twice is encoded once.
-      if (count === 0 || (isObject(item) && copies.has(item))) return;
-      checkCommandBytes((bytes += count), bytesMax);
-    };
-    return args.map((value) => copyOf(value, copies, { onItem }));
-  } catch (cause) {
-    if (hasCode(cause, "too_large")) throw cause;
-    throw new RaftError("invalid_argument", `in the arguments of ${name}, ${messageOf(cause)}`, {
-      cause,
-    });
-  }
+function distant(name: string, args: readonly unknown[]): DistantQuery {
+  return { kind: "query", name, args, encodesErrors: true };
 }
 
-/** What `schemas` make of the arguments. Rejects with `invalid_argument`, caused by their issues. */
-async function validArguments(
-  name: string,
-  args: readonly unknown[],
-  schemas: readonly ArgumentSchema[],
-  bytesMax: number,
-): Promise<unknown[]> {
-  const valid = [...args];
-  for (const [at, schema] of schemas.entries()) {
-    const validated = await schema["~standard"].validate(args[at]);
-    if (validated.issues !== undefined) {
-      const message = `argument ${at + 1} of ${name}: ${issuesText(validated.issues)}`;
-      throw new RaftError("invalid_argument", message, { cause: validated.issues });
-    }
-    valid[at] = validated.value;
-  }
-  return ownArguments(name, valid, bytesMax);
+/** The answer to a `DistantQuery`, encoded like the result of a command. */
+function resultOfDistant(answer: unknown): Uint8Array {
+  const [value, thrown] = itemsOf(answer);
+  return thrown instanceof Uint8Array ? thrown : encodeAnswer(value);
 }

@@ -1,6 +1,7 @@
 import { ignoreError, isOn, isSafe, messageOf, shownForNumber } from "@quorate/core";
 import { type ArgumentSchema, type Clock, refuse } from "@quorate/runtime";
 import { copyOf, isObject, kindOf } from "../values/plain.ts";
+import { type ErrorClass, errorClassesOf } from "./result.ts";
 
 /** Functions by name, each of which takes the state followed by its own arguments. */
 export type StateFunctions<State> = Readonly<
@@ -14,9 +15,6 @@ export type ArgumentsOf<F> = F extends (state: never, ...args: infer Args) => un
 
 /** The return type of a command or a query. */
 export type ResultOf<F> = F extends (...args: never[]) => infer Result ? Result : never;
-
-/** A class of errors. */
-export type ErrorClass = abstract new (...args: never[]) => Error;
 
 /**
  * The names of `Functions`. The compiler checks the options once before it has inferred the
@@ -122,7 +120,7 @@ export interface ReplicatedOptions<State extends object, Commands, Queries> {
   /**
    * Whether the caller first runs each command twice without effect, and refuses a command that
    * reads a clock, draws a random number, or behaves differently the second time. This check costs
-   * a linearizable read.
+   * a read. Without a leader, it delays the command by a quarter of a second, and uses the state at hand.
    *
    * @default true, unless `NODE_ENV` is `production`
    */
@@ -162,8 +160,6 @@ export interface Definition {
   readonly rehearse: boolean;
 }
 
-const builtInErrors = { Error, RangeError, ReferenceError, SyntaxError, TypeError, URIError };
-
 /** Checks `options`, and fills in the defaults. Throws `invalid_options`. */
 export function definitionOf<State extends object, Commands, Queries>(
   options: ReplicatedOptions<State, Commands, Queries>,
@@ -187,12 +183,7 @@ export function definitionOf<State extends object, Commands, Queries>(
     }
     schemas.set(name, list);
   }
-  const errors = new Map(Object.entries<ErrorClass>({ ...builtInErrors, ...options.errors }));
-  for (const [name, kind] of errors) {
-    if (kind !== Error && !(kind?.prototype instanceof Error)) {
-      refuse(`errors.${name} must be a class that extends Error`);
-    }
-  }
+  const errors = errorClassesOf(options.errors);
   const frees = commandsIn("frees", options.frees, commands);
   const migrations = commandsIn("migrations", options.migrations, commands);
   const { formatMax = Number.MAX_SAFE_INTEGER } = options;

@@ -47,6 +47,8 @@ export interface NewFieldsQuery {
   readonly onFormat?: (used: () => number) => void;
   /** Asks for that number instead, from a caller that may be on another host. */
   readonly isForFormat?: boolean;
+  /** Asks for the registry's `secret` instead. An older version answers with the fields. */
+  readonly isForSecret?: boolean;
 }
 
 /** A query that may come from another host. It is answered with `[answer]`, or `[undefined, thrown]`. */
@@ -147,7 +149,7 @@ export class TypedMachine implements StateMachine<ReplicatedQuery, unknown> {
     this.#state.adopt(format);
     if (fields !== undefined) this.#introduce(fields);
     if (name === undefined) {
-      this.registry.add(args[0]);
+      this.registry.add(args[0], args[1]);
       return format.encodeReturned(undefined);
     }
     const run = this.#definition.commands.get(name);
@@ -226,7 +228,7 @@ export class TypedMachine implements StateMachine<ReplicatedQuery, unknown> {
     const { name = "" } = format.decodeCommand(command);
     const run = this.#commandOf(name);
     const attempt = (): unknown => {
-      const transaction = this.#state.begin();
+      const transaction = this.#view();
       const { args } = format.decodeCommand(command);
       const { bytes, isPrepared } = this.#attempt(format, run, transaction, args);
       return [bytes, isPrepared && transaction.describe()];
@@ -255,7 +257,8 @@ export class TypedMachine implements StateMachine<ReplicatedQuery, unknown> {
     );
   }
 
-  #newFields({ onFormat, isForFormat }: NewFieldsQuery): ReadonlyMap<string, unknown> | number {
+  #newFields({ onFormat, isForFormat, isForSecret }: NewFieldsQuery): unknown {
+    if (isForSecret === true) return this.registry.secret;
     if (isForFormat === true) return this.registry.format;
     onFormat?.(() => this.registry.format);
     return new Map([...this.#definition.initial].filter(([name]) => !this.#state.knows(name)));

@@ -23,6 +23,8 @@ export class TypedRegistry implements CommandRegistry {
   reports: ReadonlyMap<NodeId, CommandReport> = new Map();
   readonly uses: Map<string, LogIndex> = new Map();
   readonly migrations: Set<string> = new Set();
+  /** What the seals of remote clients' sessions are made with; undefined until a handler has drawn one. */
+  secret: Uint8Array | undefined;
   readonly formatNewest: number;
   readonly formatMax: number;
   warn: CommandRegistry["warn"];
@@ -68,8 +70,9 @@ export class TypedRegistry implements CommandRegistry {
     return command?.name === undefined && command?.args[0] instanceof Map;
   }
 
-  /** Takes the reports in `data`, the argument of an entry that runs no command. */
-  add(data: unknown): void {
+  /** Takes the arguments of an entry that runs no command: reports in `data`, or a new `secret`. */
+  add(data: unknown, secret?: unknown): void {
+    if (secret instanceof Uint8Array) this.secret = secret;
     const reports = new Map(this.reports);
     for (const [id, report] of entriesOf(data)) {
       if (!isCount(id)) continue;
@@ -84,14 +87,16 @@ export class TypedRegistry implements CommandRegistry {
 
   /** All of it as it is now, as plain data. */
   save(): unknown {
-    return [dataOf(this.reports), new Map(this.uses), new Set(this.migrations)];
+    const saved = [dataOf(this.reports), new Map(this.uses), new Set(this.migrations)];
+    return this.secret === undefined ? saved : [...saved, this.secret];
   }
 
   /** Replaces all with what `save` gave, or with nothing if `data` is undefined. */
   restore(data: unknown): void {
-    const [reports, uses, migrations] = itemsOf(data);
+    const [reports, uses, migrations, secret] = itemsOf(data);
     this.reports = new Map();
-    this.add(reports);
+    this.secret = undefined;
+    this.add(reports, secret);
     this.uses.clear();
     for (const [name, index] of entriesOf(uses)) {
       if (isName(name) && isCount(index)) this.uses.set(name, index);

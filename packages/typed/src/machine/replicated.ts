@@ -1,5 +1,6 @@
 import { type LogIndex, RaftError } from "@quorate/core";
 import {
+  type CallOptions,
   exactlyOnce,
   inCurrentContext,
   innerOf,
@@ -10,10 +11,12 @@ import {
   withRegistry,
 } from "@quorate/runtime";
 import type { StatePath } from "../drafts/transaction.ts";
-import { Caller, ownArguments, type ReplicatedReplica } from "./caller.ts";
+import { ownArguments } from "./arguments.ts";
+import { Caller, type ReplicatedReplica } from "./caller.ts";
 import { encodeTypedCommand } from "./command.ts";
 import {
   type ArgumentsOf,
+  type Definition,
   definitionOf,
   type Platform,
   type ReplicatedOptions,
@@ -29,6 +32,20 @@ export type ReplicatedCalls<Functions> = {
     ...args: ArgumentsOf<Functions[Name]>
   ) => Promise<ResultOf<Functions[Name]>>;
 };
+
+/** Queries as their watchers see them: without the state, and with a sequence of answers. */
+export type ReplicatedWatches<Queries> = {
+  readonly [Name in keyof Queries]: (
+    ...args: ArgumentsOf<Queries[Name]>
+  ) => AsyncGenerator<ResultOf<Queries[Name]>, void>;
+};
+
+/** What a server of remote clients needs of a definition. */
+export interface Servable {
+  readonly definition: Definition;
+  readonly clock: Platform["clock"];
+  callerOf(replica: ReplicatedReplica): Caller;
+}
 
 /** What has happened to the state of a replica. */
 export type StateChange<Commands> =
@@ -53,13 +70,7 @@ export type StateChange<Commands> =
       };
     }[keyof Commands];
 
-/**
- * The definition of typed state, as `replicated` returns it. It holds no state itself, so any
- * number of replicas can be started with it.
- *
- * If you wrap the result of `newStateMachine` in a state machine of your own, the group no longer checks
- * which members have a command. To replace only its `snapshots`, use `Object.assign`.
- */
+/** The definition of typed state, as far as it needs no HTTP. */
 export interface Replicated<State, Commands, Queries> extends StateMachineMaker<
   ReplicatedQuery,
   unknown
@@ -89,8 +100,31 @@ export interface Replicated<State, Commands, Queries> extends StateMachineMaker<
          * @default none, so each call is a new command
          */
         readonly idempotencyKey?: Uint8Array | string | undefined;
+        /**
+         * Whether a command that some member lacks waits until every member has it, instead of rejecting with
+         * `unsupported_version`. That suits a migration which each process calls at its start. The default
+         * timeout is then an hour.
+         *
+         * @default false
+         */
+        readonly waitsForDeploy?: boolean | undefined;
       },
   ): ReplicatedCalls<Commands & Queries>;
+
+  /**
+   * Returns the queries as live queries on `replica`. A loop over one gets the present answer, as from a
+   * linearizable read, and then each answer that differs. It may skip answers, but always reaches the latest, and
+   * goes back only if a backup is restored. On a host, it also works without a copy of the group.
+   *
+   * The loop ends when `signal` aborts. It throws what the query throws, `closed` or `removed` when the replica
+   * ends, and `unavailable` if the first answer takes longer than `timeoutMs`. Later, it waits for a leader for as
+   * long as that takes. Equal queries share their work, and all of them together take about a twentieth of the
+   * replica's time.
+   */
+  watch(replica: ReplicatedReplica, options?: CallOptions): ReplicatedWatches<Queries>;
+
+  /** @internal */
+  readonly servable: Servable;
 
   /**
    * Calls `listener` once with `restored`, and then, in order, for every command that `replica`
@@ -142,13 +176,14 @@ export function replicatedWith<State extends object, Commands, Queries>(
 ): Replicated<State, Commands, Queries> {
   const definition = definitionOf(options, platform.isDevelopment);
   const callers = new WeakMap<ReplicatedReplica, Caller>();
-  const callerOf = (replica: ReplicatedReplica): Caller => {
+  const callerOf = (view: ReplicatedReplica): Caller => {
+    const replica = innerOf(view).target?.() ?? view;
     const caller = callers.get(replica) ?? new Caller(definition, replica, platform.clock, formats);
     callers.set(replica, caller);
     return caller;
   };
-  const names = [...definition.commands.keys(), ...definition.queries.keys()];
-  const methods = (call: (name: string, args: unknown[]) => unknown): object =>
+  const all = [...definition.commands.keys(), ...definition.queries.keys()];
+  const methods = (call: (name: string, args: unknown[]) => unknown, names = all): object =>
     Object.fromEntries(names.map((name) => [name, (...args: unknown[]) => call(name, args)]));
   const replicated: Replicated<State, Commands, Queries> = {
     newStateMachine(clock) {
@@ -161,15 +196,19 @@ export function replicatedWith<State extends object, Commands, Queries>(
       checked(replica);
       return typed(
         methods((name, args) => {
-          const caller = callerOf(innerOf(replica).target?.() ?? replica);
-          return caller[definition.commands.has(name) ? "command" : "query"](
-            name,
-            args,
-            callOptions,
-          );
+          const kind = definition.commands.has(name) ? "command" : "query";
+          const call = callerOf(replica)[kind](name, args, callOptions);
+          return innerOf(replica).simulated?.attend(call) ?? call;
         }),
       );
     },
+    watch(replica, callOptions = {}) {
+      checked(replica);
+      const watch = (name: string, args: unknown[]): unknown =>
+        callerOf(replica).watch(name, args, callOptions);
+      return typed(methods(watch, [...definition.queries.keys()]));
+    },
+    servable: { definition, clock: platform.clock, callerOf },
     async onApplied(replica, listener) {
       if (typeof listener !== "function") {
         throw new RaftError("invalid_argument", "onApplied takes a replica and a function");

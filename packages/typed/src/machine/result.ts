@@ -2,7 +2,22 @@ import { ignoreError, isError, RaftError } from "@quorate/core";
 import { decodeData } from "../values/decoder.ts";
 import { encodeData } from "../values/encoder.ts";
 import { fieldOf, isObject, itemsOf } from "../values/plain.ts";
-import type { ErrorClass } from "./definition.ts";
+
+/** A class of errors. */
+export type ErrorClass = abstract new (...args: never[]) => Error;
+
+/** The built-in classes of errors and a program's own, by name. Throws `invalid_options`. */
+export function errorClassesOf(
+  own: Readonly<Record<string, ErrorClass>> | undefined,
+): ReadonlyMap<string, ErrorClass> {
+  const builtIn = { Error, RangeError, ReferenceError, SyntaxError, TypeError, URIError };
+  const classes = new Map(Object.entries<ErrorClass>({ ...builtIn, ...own }));
+  for (const [name, kind] of classes) {
+    if (kind === Error || kind?.prototype instanceof Error) continue;
+    throw new RaftError("invalid_options", `errors.${name} must be a class that extends Error`);
+  }
+  return classes;
+}
 
 /** How a command ended. */
 export interface TypedResult {
@@ -23,11 +38,16 @@ const kinds = { returned: 0, thrown: 1, error: 2 } as const;
 
 /** The result of a command that returned `value`. Throws if that is too large, or not plain data. */
 export function encodeReturned(value: unknown): Uint8Array {
-  const bytes = encodeData([kinds.returned, value]);
+  const bytes = encodeAnswer(value);
   if (bytes.length <= resultBytesMax) return bytes;
   throw new RangeError(
     `the result has more than ${resultBytesMax} bytes: fetch it with a query instead`,
   );
+}
+
+/** The result of a query that has answered with `value`, which has no limit. Throws if that is not plain data. */
+export function encodeAnswer(value: unknown): Uint8Array {
+  return encodeData([kinds.returned, value]);
 }
 
 /** The result of a command that threw `thrown`, without the parts that cannot be sent. Never throws. */
@@ -70,6 +90,12 @@ function padded(parts: readonly unknown[]): Uint8Array {
   // The length of the first run takes one byte or two; the second makes up for that.
   const first = errorBytes - 1 - encode(0, 0).length;
   return encode(first, first < 0x80 ? 1 : 0);
+}
+
+/** Returns what was returned, or throws what was thrown. */
+export function valueOf({ isThrown, value }: TypedResult): unknown {
+  if (isThrown) throw value;
+  return value;
 }
 
 /**

@@ -3,9 +3,6 @@ import type { RawChange, Revision, WatchBatch } from "@quorate/store";
 import { ApiError, errorJson } from "../error.ts";
 import { bytesJson, entryJson } from "./result-json.ts";
 
-/** The content type of server-sent events. */
-export const eventStreamType = "text/event-stream";
-
 /**
  * How far a watch has got: it has all changes up to `revision`, and the first `count` changes of
  * the next revision.

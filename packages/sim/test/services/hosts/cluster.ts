@@ -1,13 +1,6 @@
 import { assert, type NodeId } from "@quorate/core";
-import {
-  Reassembly,
-  decodeBundle,
-  type GroupId,
-  type Host,
-  type NewGroupMachine,
-  partsOf,
-} from "@quorate/host";
-import type { StateMachine } from "@quorate/runtime";
+import { Reassembly, decodeBundle, type GroupId, type Host, partsOf } from "@quorate/host";
+import type { NewStateMachine, StateMachine } from "@quorate/runtime";
 import type { Frame } from "@quorate/wire";
 import type { KvQuery } from "../../../src/whole/apps/kv-app.ts";
 import { FrameChecker } from "../../../src/whole/checkers/frame-checker.ts";
@@ -148,9 +141,9 @@ export class Cluster
 
   // Called by its parts.
 
-  machinesOf(name: string, life: Life): NewGroupMachine<KvQuery, number> {
-    return (shard, { group, isNew }) =>
-      this.host(life.node).machines.make({ name, shard, group, isNew }, life, (store) =>
+  machinesOf(name: string, life: Life): NewStateMachine<KvQuery, number> {
+    return (shard, { group, isNew, dir }) =>
+      this.host(life.node).machines.make({ name, shard, group, isNew, dir }, life, (store) =>
         this.wrapped(this.group(group).newMachine(life, store), group, life),
       );
   }

@@ -132,6 +132,8 @@ export class HostComputer extends Computer {
     const boot = this.boot();
     const { life, clock, random, timing } = boot;
     const disks = new TimedDisks(this.directories, timeline, boot, (error) => world.broken(error));
+    disks.onRemove = (name) =>
+      life.isAlive && this.machines.checkDisposed("removes a directory", name);
     const waiting = { host: undefined, program: undefined, isClosing: false };
     const process: HostProcess = { life, clock, disks, diskFailed: false, ...waiting };
     this.#process = process;
@@ -195,6 +197,7 @@ export class HostComputer extends Computer {
         if (busy !== undefined) {
           this.#blame(`closed during a call of the state machine of group ${busy}`);
         }
+        if (process.life.isAlive) this.machines.checkDisposed("closes");
         // The calls that closing has rejected need a moment to settle.
         timeline.add(1, "call", () => process.clock.countLeftTimers(closed), process.life);
       },

@@ -76,7 +76,8 @@ export type HostsCoverageKind =
       | typeof overlapNames
       | typeof backupOperationNames
       | typeof eventKinds
-    )[number];
+    )[number]
+  | "live-answer-changed";
 
 /** Everything that must have occurred in a range of runs of hosts, or the range proves little. */
 export const hostsCoverageKinds: readonly HostsCoverageKind[] = [

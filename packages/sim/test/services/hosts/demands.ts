@@ -45,7 +45,6 @@ export async function demandRecovery(cluster: Cluster, operator?: HostOperator):
     for (const group of cluster.groups.values()) group.look();
     const ids = cluster.born.filter((id) => !troubles.isAway(id));
     for (const id of ids) if (cluster.host(id).isLogInDoubt) cluster.host(id).restart();
-    if (troubles.current === undefined) troubles.removeCorrupt();
     const hosts = cluster.running.filter(({ id }) => ids.includes(id));
     const catalog = newestCatalog(hosts);
     if (hosts.length < ids.length || catalog === undefined) {

@@ -62,6 +62,8 @@ export class Directories {
 
 /** The directories as one process has them: every call takes time, and may fail or be its last. */
 export class TimedDisks implements Disks {
+  /** Is called before a directory is removed. */
+  onRemove: (name: string) => void = () => {};
   readonly #directories: Directories;
   readonly #timed: (memory: MemoryDisk) => TimedDisk;
   readonly #broken: (error: unknown) => void;
@@ -116,6 +118,7 @@ export class TimedDisks implements Disks {
 
   async remove(name: string): Promise<void> {
     this.#checkUnused(name, "removed");
+    this.onRemove(name);
     if ((await this.#root.list()).includes(name)) await this.#root.remove(name);
     await this.#guardedRoot.syncDirectory();
   }

@@ -15,6 +15,8 @@ export interface MachineRequest {
   readonly shard: number;
   readonly group: GroupId;
   readonly isNew: boolean;
+  /** The directory of the copy. */
+  readonly dir: string;
 }
 
 /** A state machine that a process has made. */
@@ -23,6 +25,9 @@ interface Made {
   readonly group: GroupId;
   /** How many of its calls have not ended. */
   callCount: number;
+  readonly dir: string;
+  /** How far the host has come with disposing of it. */
+  disposal: "none" | "begun" | "ended";
 }
 
 /** What a computer has for one name and shard. */
@@ -35,7 +40,8 @@ interface Slot {
 /**
  * The state machines of one computer. Like a real program, it keeps their durable state by name and shard,
  * and empties that for a new copy. It checks that two state machines never share that state, whether a
- * removal, a move or a restart has ended the earlier one.
+ * removal, a move or a restart has ended the earlier one. It also checks that the host disposes of each once,
+ * after its last call, and before it removes the directory or makes a successor.
  */
 export class Machines {
   readonly #host: NodeId;
@@ -43,6 +49,8 @@ export class Machines {
   /** By name and shard. */
   readonly #slots = new Map<string, Slot>();
   #stalledUntil: Microseconds = 0;
+  /** How long it takes to make a state machine, and to dispose of one. */
+  lifeCycleUs: Microseconds = 0;
 
   constructor(host: NodeId, world: ClusterContext) {
     this.#host = host;
@@ -52,6 +60,14 @@ export class Machines {
   /** The groups whose state machines are in a call now. */
   get busyGroups(): readonly GroupId[] {
     return [...this.#slots.values()].flatMap(({ last }) => (isBusy(last) ? [last.group] : []));
+  }
+
+  /** Blames the host if a state machine is still open in `dir`, or in any directory, when it `does` something. */
+  checkDisposed(does: string, dir?: string): void {
+    for (const { last } of this.#slots.values()) {
+      if (!isOpen(last) || last.dir !== (dir ?? last.dir)) continue;
+      this.#blame(`${does} before it has disposed of the state machine in ${last.dir}`);
+    }
   }
 
   /** Makes every apply that begins within the next `ms` last until these are over. */
@@ -66,34 +82,49 @@ export class Machines {
 
   /** The state machine that `build` makes on the durable state of its name and shard, under watch. */
   make<Query, Answer>(
-    { name, shard, group, isNew }: MachineRequest,
+    { name, shard, group, isNew, dir }: MachineRequest,
     life: Life,
     build: (store: DurableStore) => StateMachine<Query, Answer>,
-  ): StateMachine<Query, Answer> {
+  ): StateMachine<Query, Answer> | Promise<StateMachine<Query, Answer>> {
     // A process that has crashed may still run to its next wait, which has no effect.
     if (!life.isAlive) return build(new DurableStore());
     const key = `${name}/${shard}`;
-    const made: Made = { life, group, callCount: 0 };
+    const made: Made = { life, group, callCount: 0, dir, disposal: "none" };
     const before = this.#slots.get(key);
     if (before !== undefined) this.#follow(key, before, made, isNew);
     const store = before === undefined || isNew ? new DurableStore() : before.store;
     this.#slots.set(key, { store, last: made });
-    return watched(this.#stalling(build(store), life), (method) => {
+    const machine = watched(this.#stalling(build(store), life), (method) => {
       if (life.isAlive && this.#slots.get(key)?.last !== made) {
         this.#blame(`calls ${method} of group ${group}, although ${key} has a later state machine`);
       }
+      if (life.isAlive && made.disposal !== "none")
+        this.#blame(`calls ${method} of ${key} after its disposal`);
       made.callCount += 1;
       return () => (made.callCount -= 1);
     });
+    machine[Symbol.asyncDispose] = async () => {
+      if (life.isAlive && made.disposal !== "none") this.#blame(`disposes of ${key} twice`);
+      if (isBusy(made)) this.#blame(`disposes of ${key} during a call`);
+      made.disposal = "begun";
+      await this.#lifeCycleStep(life);
+      made.disposal = "ended";
+    };
+    return this.#lifeCycleStep(life)?.then(() => machine) ?? machine;
+  }
+
+  #lifeCycleStep(life: Life): Promise<void> | undefined {
+    if (this.lifeCycleUs === 0) return undefined;
+    return new Promise((resolve) =>
+      this.#world.timeline.add(this.lifeCycleUs, "apply", resolve, life),
+    );
   }
 
   /** Checks and counts that `made` takes the place of the last state machine of `key`. */
   #follow(key: string, { store, last }: Slot, { life, group }: Made, isNew: boolean): void {
     const world = this.#world;
-    if (isBusy(last)) {
-      this.#blame(
-        `makes a state machine for ${key} while that of group ${last.group} is in a call`,
-      );
+    if (isOpen(last)) {
+      this.#blame(`makes a state machine for ${key} while that of group ${last.group} is open`);
     }
     if (group < last.group || (group > last.group && !isNew)) {
       this.#blame(`opens group ${group} on the state that group ${last.group} has left in ${key}`);
@@ -122,6 +153,10 @@ export class Machines {
   #blame(what: string): void {
     this.#world.broken(new Violation("contract", `host ${this.#host} ${what}`));
   }
+}
+
+function isOpen({ life, disposal }: Made): boolean {
+  return life.isAlive && disposal !== "ended";
 }
 
 function isBusy({ life, callCount }: Made): boolean {

@@ -1,6 +1,6 @@
 import { hasCode } from "@quorate/core";
-import { type GroupId, type Host, type NewGroupMachine, partsOf } from "@quorate/host";
-import type { Clock, Replica } from "@quorate/runtime";
+import { type GroupId, type Host, partsOf } from "@quorate/host";
+import type { Clock, NewStateMachine, Replica } from "@quorate/runtime";
 import { Violation } from "../../../src/checking/checker.ts";
 import type { KvQuery } from "../../../src/whole/apps/kv-app.ts";
 import { electionMsOf } from "../../../src/whole/plan/plan.ts";
@@ -17,7 +17,7 @@ export interface ProgramWorld extends ClusterContext {
   readonly names: NameChecker;
   group(id: GroupId): Group;
   /** What makes the state machines of the groups called `name` in a process. */
-  machinesOf(name: string, life: Life): NewGroupMachine<KvQuery, number>;
+  machinesOf(name: string, life: Life): NewStateMachine<KvQuery, number>;
 }
 
 /** The program in one process. It asks for every group that is wanted, until it has it. */

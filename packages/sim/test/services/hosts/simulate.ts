@@ -14,6 +14,8 @@
 // - A call with `create: false` creates nothing, and denies no group that an earlier call has returned.
 // - While a single fault outlasts the others, each group with a majority elects a leader and catches up
 //   without being called, and then sends nothing.
+// - A host disposes of each state machine once, after its last call and before its directory goes. It replaces a
+//   copy that is damaged beyond repair by itself.
 // - Afterwards, copies and leaders are spread evenly, and no directory is left over.
 import { Draw } from "../../../src/engine/draw.ts";
 import { scriptedSimulation } from "../scripted/script.ts";
@@ -25,23 +27,35 @@ import { checkFindings, checkLogs, closeAll, demandRecovery, demandService } fro
 import { HostsNemesis } from "./nemesis.ts";
 import { HostOperator } from "./operator.ts";
 import { calmClusterPlan, drawHostsPlan, type HostsPlan, hostsPlanShape } from "./plan.ts";
+import { Watchers } from "./watchers.ts";
 
-/** Runs a cluster of hosts through the episodes of `plan`. Throws what the checkers find. */
-export async function runHosts(plan: HostsPlan, writer?: Writer): Promise<RunReport> {
+/**
+ * Runs a cluster of hosts through the episodes of `plan`. Throws what the checkers find. With `isWatched`, programs
+ * follow live queries during each episode, and state machines take time to open and to close.
+ */
+export async function runHosts(
+  plan: HostsPlan,
+  writer?: Writer,
+  isWatched = false,
+): Promise<RunReport> {
   const draw = new Draw(plan.whole.seed, 65);
   writer?.(JSON.stringify(plan));
   const cluster = new Cluster(plan, writer);
   const { troubles } = cluster;
   const operator = new HostOperator(cluster);
   const nemesis = new HostsNemesis(cluster, operator);
+  if (isWatched)
+    for (const { machines } of cluster.computers) machines.lifeCycleUs = draw.below(200_000);
   let groups = plan.beginsCalm ? await demandRecovery(cluster) : [];
   for (const episode of plan.episodes) {
     if (groups.length > 0) await cluster.pass(episode.idleTimeouts * cluster.electionMs);
     cluster.tell(() => `episode ${JSON.stringify(episode)}`);
+    const watchers = isWatched ? new Watchers(cluster) : undefined;
     await nemesis.run(episode);
     await checkLogs(cluster);
     checkFindings(cluster);
     cluster.heal();
+    await watchers?.finish();
     if (troubles.current !== undefined) {
       troubles.renew();
       const able = await demandRecovery(cluster);

@@ -1,5 +1,5 @@
-import { hasCode, type NodeId } from "@quorate/core";
-import { directoryOf, type GroupId, hostOf, partsOf } from "@quorate/host";
+import type { NodeId } from "@quorate/core";
+import { directoryOf, type GroupId, hostOf } from "@quorate/host";
 import type { StateMachine } from "@quorate/runtime";
 import type { Draw } from "../../../src/engine/draw.ts";
 import { failOnPurpose, intercepted } from "../../../src/whole/apps/intercepted-machine.ts";
@@ -97,16 +97,6 @@ export class Troubles {
     for (const goOn of this.#hanging.splice(0)) goOn();
     if (trouble.name !== "machine-fails") return;
     computer.crash("kill", 0);
-  }
-
-  /** Removes the directories that have rotted beyond repair, as their errors advise. */
-  removeCorrupt(): void {
-    for (const trouble of this.#past) {
-      const { host, directories } = this.#world.host(hostOf(trouble.node));
-      if (trouble.name !== "directory-rotten" || host === undefined) continue;
-      if (!hasCode(partsOf(host).copies.find(trouble.group)?.failure, "corrupt")) continue;
-      this.#damage(trouble, (directory) => directories.lose(directory));
-    }
   }
 
   /** Whether nothing can be expected of a host now. */

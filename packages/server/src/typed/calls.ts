@@ -1,0 +1,188 @@
+import { randomBytes } from "node:crypto";
+import type { IncomingHttpHeaders } from "node:http";
+import { ApiError } from "@quorate/client";
+import { apiErrorOf, idempotencyOf, type SentCall, sessionTtlMs } from "@quorate/client/internal";
+import { hasCode, RaftError, shown } from "@quorate/core";
+import { type CallOptions, defaultCallTimeoutMs, innerOf, Scope } from "@quorate/runtime";
+import {
+  argumentsOf,
+  type Caller,
+  type LiveAnswer,
+  type ReplicatedReplica,
+  type Servable,
+} from "@quorate/typed";
+import { hasSeal, ownKeyOf, sealWith } from "../http/own-writes.ts";
+import { undecided } from "../mount/serving.ts";
+import type { HandlerOptions, HandlerSource } from "./options.ts";
+import { decodeArguments } from "./values.ts";
+
+/** What `access` is told about a call. */
+export interface UntypedCall {
+  readonly kind: "command" | "query";
+  readonly name: string;
+  readonly args: readonly unknown[];
+  readonly group: string;
+}
+
+/** A call as it has arrived. */
+export interface Asked extends CallOptions {
+  /** As the framework has it. */
+  readonly request: unknown;
+  readonly call: SentCall;
+  readonly group: string;
+  /** The replicas that earlier calls of the same request have found, by the name of their group. */
+  readonly found: Map<string, Promise<ReplicatedReplica>>;
+}
+
+/** A call whose arguments are valid, and that the application has allowed. */
+export interface Admitted extends UntypedCall {
+  readonly identity: string;
+  readonly caller: Caller;
+  readonly scope: Scope;
+}
+
+/** What a handler serves, and how. */
+export interface Served {
+  /** The result of `replicated`. */
+  readonly replicated: { readonly servable: Servable };
+  readonly source: HandlerSource;
+  readonly options: HandlerOptions<UntypedCall>;
+}
+
+/**
+ * Carries out the calls of remote clients, and trusts nothing that they send. The log gets only what this class
+ * has encoded from the output of a schema. A session is used only with its seal, which proves that the same
+ * identity has opened it.
+ */
+export class RemoteCalls {
+  readonly #served: Served;
+  /** The secret that a group gets if it has none. */
+  readonly #candidate = randomBytes(32);
+  /** The secret of each group, as it was last read. */
+  readonly #secrets = new WeakMap<Caller, Uint8Array>();
+
+  constructor(served: Served) {
+    this.#served = served;
+  }
+
+  /** Rejects with an `ApiError`, whose outcome is "not-applied". */
+  async admit(asked: Asked): Promise<Admitted> {
+    const { definition, clock } = this.#served.replicated.servable;
+    const { name } = asked.call;
+    try {
+      const scope = Scope.ofCall(clock, asked, defaultCallTimeoutMs);
+      const kind = definition.commands.has(name) ? "command" : "query";
+      const given = decodeArguments(asked.call);
+      this.#checkCallable(name, given);
+      const args = await argumentsOf(definition, name, given, scope);
+      const call = { kind, name, args, group: asked.group } as const;
+      const identity = await scope.wait("access", this.#identityOf(asked.request, call));
+      const finding = asked.found.getOrInsertComputed(asked.group, (group) =>
+        this.#find(group, scope),
+      );
+      const caller = this.#served.replicated.servable.callerOf(
+        await scope.wait("the group", finding),
+      );
+      return { ...call, identity, caller, scope };
+    } catch (error) {
+      if (!hasCode(error, "group_not_found")) throw apiErrorOf(error, "read");
+      throw new ApiError("group_not_found", `there is no group ${shown(asked.group)}`, {
+        status: 404,
+      });
+    }
+  }
+
+  /** Resolves with the encoded result. `headers` may identify a command. */
+  async run(call: Admitted, headers: IncomingHttpHeaders): Promise<Uint8Array> {
+    const { name, args, identity, caller, scope } = call;
+    if (call.kind === "query") return caller.answer(name, args, scope.left);
+    const given = idempotencyOf(headers);
+    const place = given?.kind === "command" ? given : undefined;
+    if (place !== undefined) await this.#checkSeal(call, place.session, headers);
+    const key = given?.kind === "once" ? ownKeyOf(identity, given.key) : undefined;
+    return (await caller.propose(name, args, { key, place, isRemote: true }, scope)).result;
+  }
+
+  /** Opens a session for the identity of `call`. */
+  async openSession(call: Admitted): Promise<{ session: number; seal: string }> {
+    if (call.kind !== "command") throw new ApiError("invalid_argument", "a query needs no session");
+    const secret = await this.#readSecret(call);
+    const session = await call.caller.openSession(sessionTtlMs, call.scope);
+    return { session, seal: sealWith(secret, session, call.identity) };
+  }
+
+  /** Follows the results of a query, for as long as the replica has a leader. */
+  follow({ kind, name, args, caller, scope }: Admitted): AsyncIterable<LiveAnswer> {
+    if (kind === "query") return caller.follow(name, args, { ...scope.left, needsLeader: true });
+    throw new ApiError("invalid_argument", `${name} is a command, and only a query can be watched`);
+  }
+
+  #checkCallable(name: string, args: readonly unknown[]): void {
+    const { schemas, migrations } = this.#served.replicated.servable.definition;
+    const count = schemas.get(name)?.length;
+    if (count === undefined) {
+      const remedy = "give it an entry in schemas, which is [] if it has no arguments";
+      throw new ApiError(
+        "unsupported_version",
+        `this server has no function ${shown(name)} for clients: ${remedy}`,
+      );
+    }
+    if (migrations.has(name) && this.#served.options.allowsMigrations !== true) {
+      throw new ApiError("permission_denied", `${name} is a migration, which clients may not call`);
+    }
+    if (args.length > count) {
+      throw new ApiError(
+        "invalid_argument",
+        `${name} has schemas for ${count} arguments: got ${args.length}`,
+      );
+    }
+  }
+
+  async #identityOf(request: unknown, call: UntypedCall): Promise<string> {
+    try {
+      const identity: unknown = await this.#served.options.access(request, call);
+      if (typeof identity === "string" && identity !== "" && identity.isWellFormed())
+        return identity;
+      if (identity) {
+        const rule = "access must return the identity of the caller as a string, or undefined";
+        throw new RaftError("invalid_options", `${rule}: got ${shown(identity)}`);
+      }
+    } catch (cause) {
+      throw undecided(cause);
+    }
+    throw new ApiError(
+      "permission_denied",
+      `the application does not allow this call of ${call.name}`,
+    );
+  }
+
+  async #find(group: string, scope: Scope): Promise<ReplicatedReplica> {
+    const { source, replicated } = this.#served;
+    if (typeof source === "function") return source(group);
+    if ("propose" in source) {
+      if (group === "") return source;
+      throw new ApiError("invalid_argument", "this handler serves one replica, so name no group");
+    }
+    if (group === "")
+      throw new ApiError("invalid_argument", "this handler serves a host, so name a group");
+    const replica = await source.replica(group, scope.left);
+    // The functions of another definition would get arguments that their own schemas have not seen.
+    if (innerOf(replica).givenMachine === replicated) return replica;
+    throw new RaftError("group_not_found", "the group has another state machine");
+  }
+
+  async #checkSeal(call: Admitted, session: number, headers: IncomingHttpHeaders): Promise<void> {
+    const fits = (secret: Uint8Array | undefined): boolean =>
+      secret !== undefined && hasSeal(headers, sealWith(secret, session, call.identity));
+    if (fits(this.#secrets.get(call.caller)) || fits(await this.#readSecret(call))) return;
+    throw new ApiError("session_expired", "the session is not one of this identity: open another");
+  }
+
+  async #readSecret({ caller, scope }: Admitted): Promise<Uint8Array> {
+    const secret = await caller.readSecret(this.#candidate, scope).catch((error: unknown) => {
+      throw apiErrorOf(error, "read");
+    });
+    this.#secrets.set(caller, secret);
+    return secret;
+  }
+}
