@@ -20,6 +20,7 @@ export const subpaths: readonly Subpath[] = [
   { name: "core", source: "packages/app/src/core.ts" },
   { name: "client", source: "packages/client/src/index.ts" },
   { name: "connect", source: "packages/client/src/connect.ts" },
+  { name: "sqlite", source: "packages/app/src/sqlite.ts" },
   { name: "server", source: "packages/server/src/index.ts" },
   { name: "etcd", source: "packages/etcd/src/index.ts" },
   { name: "sim", source: "packages/sim/src/index.ts" },

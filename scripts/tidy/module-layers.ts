@@ -323,6 +323,8 @@ export const moduleLayers: ModuleLayers = {
       "holds `startReplica`, which adds the socket for the " +
       "command `quorate`, and access for the dashboard.",
     "typed/": "holds `replicated`, which adds the handler for remote clients.",
+    "sqlite/":
+      "holds `replicatedSqlite`: the rules for SQL, the files of a database, and its state machine (`docs/internals/sqlite.md`).",
     "host/": "holds `startHost`, which adds the socket for the command `quorate`.",
     "thread/":
       "runs the member on a thread of its own. It holds that thread's program, and the " +

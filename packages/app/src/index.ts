@@ -2,6 +2,7 @@
 //
 // The other entries (scripts/bundle/subpaths.ts names their files):
 //   quorate/client    `Client`: keys, members and status of a group, over HTTP
+//   quorate/sqlite    `replicatedSqlite`: typed state in a database
 //   quorate/connect   `connect`: the client of typed state, which also runs in a browser
 //   quorate/server    `createHttpServer`, `NodeMetrics`: a member that serves HTTP
 //   quorate/etcd      `createEtcdServer`, `importEtcd`: etcd's API over the store

@@ -67,7 +67,8 @@ export { TcpNetwork } from "./network/tcp.ts";
 export { jobPlatform } from "./platform/jobs.ts";
 export { memberProcesses } from "./platform/processes.ts";
 export { openMemberFolder } from "./disk/machine-folder.ts";
-export { replicated } from "./platform/replicated.ts";
+export { isGone } from "./disk/snapshot-file.ts";
+export { replicated, typedPlatform } from "./platform/replicated.ts";
 export { guestStore, storePlatform } from "./platform/store.ts";
 export {
   inspectDataDir,

@@ -16,7 +16,12 @@ export {
 } from "./inner/replica.ts";
 export { version } from "./inner/version.ts";
 export type { BufferPort } from "./api/buffers.ts";
-export { fileCheckMs, type FileTrouble, machineFolderName } from "./api/file-watch.ts";
+export {
+  fileCheckMs,
+  type FileTrouble,
+  machineFolderName,
+  machineFolders,
+} from "./api/file-watch.ts";
 export { deservesNotice, ranked } from "./api/finding.ts";
 export { type IdlePoint, isSamePoint, type Liveness } from "./api/liveness.ts";
 export { idOf, wishKinds } from "./api/member-wish.ts";

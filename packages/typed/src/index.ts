@@ -11,8 +11,17 @@ export type {
   ReplicatedOptions,
   StateFunctions,
 } from "./machine/definition.ts";
-export type { ReplicatedQuery } from "./machine/machine.ts";
+export { cannotApply, DefinedMachine, type ReplicatedQuery } from "./machine/defined.ts";
 export {
+  type Definition,
+  definitionOf,
+  type StateFunction,
+  type Step,
+} from "./machine/definition.ts";
+export { ownFormats, type TypedFormat } from "./machine/format.ts";
+export {
+  type Callable,
+  callsOf,
   type Replicated,
   type ReplicatedCalls,
   replicatedOn,
@@ -25,4 +34,4 @@ export { decodeTypedResult, type ErrorClass, errorClassesOf, valueOf } from "./m
 export { readImage, readSaved } from "./machine/snapshot.ts";
 export { decodeData } from "./values/decoder.ts";
 export { encodeData } from "./values/encoder.ts";
-export { contentsOf, isObject, kindOf } from "./values/plain.ts";
+export { contentsOf, copyOf, isObject, kindOf, put } from "./values/plain.ts";

@@ -8,7 +8,7 @@ import {
   type MemoryProcess,
   replicaOptionsOf,
 } from "../../runtime/test/memory-group.ts";
-import type { ReplicatedQuery } from "../src/machine/machine.ts";
+import type { ReplicatedQuery } from "../src/machine/defined.ts";
 import { replicatedOn } from "../src/machine/replicated.ts";
 
 interface State {

@@ -8,7 +8,7 @@ import {
 } from "../../runtime/test/memory-group.ts";
 import type { ReplicatedReplica } from "../src/machine/caller.ts";
 import { type Formats, ownFormats } from "../src/machine/format.ts";
-import type { ReplicatedQuery } from "../src/machine/machine.ts";
+import type { ReplicatedQuery } from "../src/machine/defined.ts";
 import { replicatedWith } from "../src/machine/replicated.ts";
 
 type Machine = StateMachine<ReplicatedQuery, unknown>;

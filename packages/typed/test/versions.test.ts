@@ -1,6 +1,6 @@
 import { type Companion, type CompanionHost, explain } from "@quorate/runtime";
 import { expect, test, vi } from "vitest";
-import type { ReplicatedQuery } from "../src/machine/machine.ts";
+import type { ReplicatedQuery } from "../src/machine/defined.ts";
 import { TypedRegistry } from "../src/machine/registry.ts";
 import { endOf, Group, type Version } from "./group.ts";
 

@@ -3,7 +3,7 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
-import { freePorts } from "@quorate/node";
+import { backUpGroup, freePorts, restoreGroup } from "@quorate/node";
 import { encodeData } from "@quorate/typed";
 import express from "express";
 import { fastify } from "fastify";
@@ -167,6 +167,7 @@ test("JSON works without a client, and bad input gets a clear error", async () =
     ["invalid_argument", { data: "AA==" }],
     ["invalid_argument", { arguments: [] }],
     ["too_large", dataOf(cycle)],
+    ["too_large", dataOf(Array.from({ length: 1000 }).fill({ n: 10n ** 5000n }))],
     ["too_large", dataOf(doubled)],
     ["too_large", `{"args":${"[".repeat(50_000)}${"]".repeat(50_000)}}`],
     ["too_large", { args: ["x".repeat(1 << 20)] }],
@@ -298,6 +299,19 @@ longTest("a host serves its groups that have this definition, and no others", as
   }
   const answers = shopOf("b").watch().left("apple");
   await next(answers);
+  const post = (path: string, headers = {}) =>
+    fetch(`${url}/v1/${path}/take?group=b`, {
+      method: "POST",
+      body: '{"args":["pear",1]}',
+      headers: { "content-type": "application/json", ...headers },
+    }).then((response) => response.json() as Promise<Record<string, string>>);
+  const { session, seal } = await post("session");
+  const inSession = { "x-quorate-session": `${session}.1`, "x-quorate-session-seal": seal };
+  expect(await post("call", inSession)).toMatchObject({ code: "thrown" });
+  const backup = await backUpGroup(host, "b", `${await temporaryDirectory()}/`);
   await host.remove("b");
   await expect(next(answers)).rejects.toMatchObject({ code: "group_not_found" });
+  // A restored group gives the numbers of sessions to others, so no earlier seal is valid.
+  await restoreGroup(host, backup);
+  expect(await post("call", inSession)).toMatchObject({ code: "session_expired" });
 });

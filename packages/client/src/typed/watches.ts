@@ -7,7 +7,7 @@ import { RequestSignal } from "../api/request-signal.ts";
 import { dataIn, watchCountMax } from "../api/typed.ts";
 import { utf8 } from "../api/utf8.ts";
 import { badAnswer, decodeRefusal } from "../calls/decode.ts";
-import { jsonBody, resultBytesMax, type Served } from "../calls/request.ts";
+import { bodyBytesUsual, jsonBody, resultBytesMax, type Served } from "../calls/request.ts";
 import type { RetryingRequests } from "../calls/retrying.ts";
 import { networkScope } from "../calls/scope.ts";
 
@@ -50,6 +50,13 @@ export class RemoteWatches {
     let scope = this.#requests.scopeOf(options);
     if (this.#readers.size >= watchCountMax) {
       throw new RaftError("busy", `a client can follow ${watchCountMax} queries: end some first`);
+    }
+    const calls = [call, ...Array.from(this.#readers, (other) => other.call)];
+    if (calls.reduce((sum, { data }) => sum + data.length, 0) > bodyBytesUsual) {
+      throw new RaftError(
+        "too_large",
+        "the arguments of a client's live queries have at most 384 KiB together",
+      );
     }
     const reader: Reader = {
       call,

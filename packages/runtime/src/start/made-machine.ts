@@ -55,7 +55,9 @@ export async function makeMachine<Query, Answer>(
   try {
     return await new Scope(place.clock, place.signal).wait("the state machine", making);
   } catch (error) {
-    making.then((late) => late.dispose(), ignoreError);
+    // The caller is about to give up the folder, in which the function may still be working.
+    const disposing = making.then((late) => late.dispose(), ignoreError);
+    await new Scope(place.clock).within(closeWaitMs, disposing);
     checkWanted(place.signal);
     throw error;
   }
@@ -104,6 +106,7 @@ function withoutDamage(cause: unknown): unknown {
 }
 
 async function dispose(machine: StateMachine<never, unknown>, place: MachinePlace): Promise<void> {
+  machineFolders.delete(machine);
   try {
     await new Scope(place.clock, undefined, closeWaitMs).wait("it", disposeOf(machine));
   } catch (cause) {

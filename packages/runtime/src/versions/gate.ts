@@ -54,6 +54,7 @@ export class CommandGate {
       appliedIndex > (snapshot?.index ?? none) ? node.entries(appliedIndex, appliedIndex) : [];
     this.#appliedTerm = last?.term ?? none;
     this.#registry = registry;
+    registry.restoredIndex = () => components.members.membership.table.restoredIndex;
     this.#components = components;
     this.#versions = new PeerVersions(registry, components, () => {
       this.#open = undefined;

@@ -26,6 +26,8 @@ export interface CommandRegistry extends Abilities {
   readonly uses: ReadonlyMap<string, LogIndex>;
   /** Tells the user what cannot be rolled back. Undefined in a simulation. */
   warn: ((warning: RaftError) => void) | undefined;
+  /** The last entry that the group took over from another, if any. The replica sets this function. */
+  restoredIndex?: (() => LogIndex | undefined) | undefined;
   /** The name of the command that `bytes` call, if any. Never throws. */
   nameOf(bytes: Uint8Array): string | undefined;
   /** A call of `name`, at which `commandFlaw` shows whether a machine has that command. */

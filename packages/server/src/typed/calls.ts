@@ -56,10 +56,6 @@ export interface Served {
  */
 export class RemoteCalls {
   readonly #served: Served;
-  /** The secret that a group gets if it has none. */
-  readonly #candidate = randomBytes(32);
-  /** The secret of each group, as it was last read. */
-  readonly #secrets = new WeakMap<Caller, Uint8Array>();
 
   constructor(served: Served) {
     this.#served = served;
@@ -83,6 +79,7 @@ export class RemoteCalls {
       const caller = this.#served.replicated.servable.callerOf(
         await scope.wait("the group", finding),
       );
+      await caller.steps.before(scope);
       return { ...call, identity, caller, scope };
     } catch (error) {
       if (!hasCode(error, "group_not_found")) throw apiErrorOf(error, "read");
@@ -95,9 +92,10 @@ export class RemoteCalls {
   /** Resolves with the encoded result. `headers` may identify a command. */
   async run(call: Admitted, headers: IncomingHttpHeaders): Promise<Uint8Array> {
     const { name, args, identity, caller, scope } = call;
-    if (call.kind === "query") return caller.answer(name, args, scope.left);
     const given = idempotencyOf(headers);
     const place = given?.kind === "command" ? given : undefined;
+    if (call.kind === "query" && place !== undefined) throw needsNoSession();
+    if (call.kind === "query") return caller.answer(name, args, scope.left);
     if (place !== undefined) await this.#checkSeal(call, place.session, headers);
     const key = given?.kind === "once" ? ownKeyOf(identity, given.key) : undefined;
     return (await caller.propose(name, args, { key, place, isRemote: true }, scope)).result;
@@ -105,8 +103,8 @@ export class RemoteCalls {
 
   /** Opens a session for the identity of `call`. */
   async openSession(call: Admitted): Promise<{ session: number; seal: string }> {
-    if (call.kind !== "command") throw new ApiError("invalid_argument", "a query needs no session");
-    const secret = await this.#readSecret(call);
+    if (call.kind !== "command") throw needsNoSession();
+    const secret = await secretFor(call);
     const session = await call.caller.openSession(sessionTtlMs, call.scope);
     return { session, seal: sealWith(secret, session, call.identity) };
   }
@@ -174,15 +172,19 @@ export class RemoteCalls {
   async #checkSeal(call: Admitted, session: number, headers: IncomingHttpHeaders): Promise<void> {
     const fits = (secret: Uint8Array | undefined): boolean =>
       secret !== undefined && hasSeal(headers, sealWith(secret, session, call.identity));
-    if (fits(this.#secrets.get(call.caller)) || fits(await this.#readSecret(call))) return;
+    if (fits(call.caller.knownSecret) || fits(await secretFor(call))) return;
     throw new ApiError("session_expired", "the session is not one of this identity: open another");
   }
+}
 
-  async #readSecret({ caller, scope }: Admitted): Promise<Uint8Array> {
-    const secret = await caller.readSecret(this.#candidate, scope).catch((error: unknown) => {
+function secretFor({ caller, scope }: Admitted): Promise<Uint8Array> {
+  return caller
+    .readSecret(() => randomBytes(32), scope)
+    .catch((error: unknown) => {
       throw apiErrorOf(error, "read");
     });
-    this.#secrets.set(caller, secret);
-    return secret;
-  }
+}
+
+function needsNoSession(): ApiError {
+  return new ApiError("invalid_argument", "a query needs no session");
 }

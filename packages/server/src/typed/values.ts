@@ -17,7 +17,7 @@ export function decodeArguments({ args: sent }: SentCall): readonly unknown[] {
   if (!Array.isArray(args)) throw new ApiError("invalid_argument", "the arguments must be a list");
   let bytesLeft = sent instanceof Uint8Array ? 4096 + growthMax * sent.length : Infinity;
   const visit = (value: unknown, depth: number): void => {
-    bytesLeft -= typeof value === "string" || value instanceof Uint8Array ? value.length + 1 : 1;
+    bytesLeft -= 1 + lengthOf(value);
     if (bytesLeft < 0)
       throw new ApiError("too_large", "the arguments repeat their objects too often");
     if (!isObject(value)) return;
@@ -28,6 +28,11 @@ export function decodeArguments({ args: sent }: SentCall): readonly unknown[] {
   };
   visit(args, 0);
   return args;
+}
+
+function lengthOf(value: unknown): number {
+  if (typeof value === "bigint") return value.toString(16).length;
+  return typeof value === "string" || value instanceof Uint8Array ? value.length : 0;
 }
 
 function decoded(bytes: Uint8Array): unknown {

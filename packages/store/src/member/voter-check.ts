@@ -29,7 +29,7 @@ export class VoterCheck {
   }
 
   /**
-   * Implements `Companion.checkVoter`. Returns undefined if the learner may vote, "wait" until it
+   * Implements `InnerCompanion.checkVoter`. Returns undefined if the learner may vote, "wait" until it
    * has answered, and an error if its version is too old.
    */
   check(id: NodeId): RaftError | "wait" | undefined {

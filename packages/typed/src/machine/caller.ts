@@ -29,8 +29,9 @@ import { encodeTypedCommand } from "./command.ts";
 import type { Definition } from "./definition.ts";
 import type { Formats, TypedFormat } from "./format.ts";
 import { type LiveAnswer, type LiveOptions, LiveQueries } from "./live.ts";
-import type { DistantQuery, NewFieldsQuery, ReplicatedQuery } from "./machine.ts";
+import type { DistantQuery, NewFieldsQuery, ReplicatedQuery } from "./defined.ts";
 import { decodeTypedResult, encodeAnswer, valueOf } from "./result.ts";
+import { StepRunner } from "./steps.ts";
 
 /** A replica that was started with typed state. */
 export type ReplicatedReplica = Replica<ReplicatedQuery, unknown>;
@@ -69,12 +70,17 @@ interface Opened {
   readonly session: Session;
   readonly proposer: Proposer;
   readonly originCount: number;
+  secret?: Uint8Array;
+  /** Calls that find no secret all propose this one. */
+  candidate?: Uint8Array;
 }
 
 const formatQuery: NewFieldsQuery = { kind: "new-fields", isForFormat: true };
 
 /** Makes the calls of a definition on one replica. Its commands share a session. */
 export class Caller {
+  /** Every call but a local read first waits for what this says. */
+  readonly steps: StepRunner;
   readonly #definition: Definition;
   readonly #replica: ReplicatedReplica;
   /** The state of the instance behind the replica. Undefined for a fixed member. */
@@ -97,6 +103,7 @@ export class Caller {
     this.#replica = replica;
     this.#life = innerOf(replica).life;
     this.#clock = innerOf(replica).simulated?.clock ?? clock;
+    this.steps = new StepRunner(definition.steps, replica, this.#clock);
     this.#timeoutMs = retryingTimeoutMsOf(replica);
     this.#formats = formats;
     this.#local = innerOf(replica).localCopy;
@@ -113,6 +120,8 @@ export class Caller {
     const key = idempotencyKey === undefined ? undefined : idempotencyKeyOf(idempotencyKey);
     const { commandBytesMax } = innerOf(this.#replica);
     const args = await argumentsOf(this.#definition, name, given, scope, commandBytesMax);
+    const stepping = this.steps.before(scope);
+    if (stepping !== undefined) await stepping;
     const { format, result } = await this.propose(name, args, { key, ifTerm }, scope);
     return valueOf(format.decodeResult(result, this.#definition.errors));
   }
@@ -120,6 +129,7 @@ export class Caller {
   async query(name: string, given: readonly unknown[], options: ReadOptions): Promise<unknown> {
     const scope = this.scopeOf(options);
     const args = await argumentsOf(this.#definition, name, given, scope);
+    if (options.consistency !== "local") await this.steps.before(scope);
     const left = { ...options, ...scope.left };
     if (this.#local === undefined) {
       return (await this.#replica.read({ kind: "query", name, args }, left)).answer;
@@ -134,6 +144,8 @@ export class Caller {
     if (options.signal?.aborted === true) return;
     const scope = this.scopeOf(options);
     const args = await argumentsOf(this.#definition, name, given, scope);
+    const stepping = this.steps.before(scope);
+    await (stepping && (innerOf(this.#replica).simulated?.attend(stepping) ?? stepping));
     for await (const { bytes } of this.follow(name, args, scope.left)) {
       yield valueOf(decodeTypedResult(bytes, this.#definition.errors));
     }
@@ -203,27 +215,31 @@ export class Caller {
     return (await proposer.propose(open, scope.leftToWrite())).index;
   }
 
+  /** What `readSecret` has last found in the replica's present group. */
+  get knownSecret(): Uint8Array | undefined {
+    return this.#opened?.originCount === this.#originCount ? this.#opened.secret : undefined;
+  }
+
   /**
-   * Reads the secret that all handlers of the group share. If there is none, the group gets `candidate`. The
+   * Reads the secret that all handlers of the group share. If there is none, the group gets one from `draw`. The
    * latest proposal counts, so that replicas agree again after one has lost the secret to an older version.
    */
-  async readSecret(candidate: Uint8Array, scope: Scope): Promise<Uint8Array> {
+  async readSecret(draw: () => Uint8Array, scope: Scope): Promise<Uint8Array> {
     const query: NewFieldsQuery = { kind: "new-fields", isForSecret: true };
-    const { answer } = await this.#replica.read(query, scope.left);
-    if (answer instanceof Uint8Array) return answer;
-    if (answer !== undefined) {
-      throw new RaftError(
-        "unavailable",
-        "the replica that has answered has an older version of Quorate",
-      );
+    for (;;) {
+      const opened = await this.#untilOpened(scope);
+      const { answer } = await this.#replica.read(query, scope.left);
+      if (answer instanceof Uint8Array) return (opened.secret = answer);
+      if (answer !== undefined) {
+        throw new RaftError(
+          "unavailable",
+          "the replica that has answered has an older version of Quorate",
+        );
+      }
+      const args = [undefined, (opened.candidate ??= draw())];
+      const command = encodeTypedCommand({ name: undefined, args, fields: undefined });
+      await opened.session.propose(command, scope.leftToWrite());
     }
-    const { session } = await this.#untilOpened(scope);
-    const args = [undefined, candidate];
-    await session.propose(
-      encodeTypedCommand({ name: undefined, args, fields: undefined }),
-      scope.left,
-    );
-    return this.readSecret(candidate, scope);
   }
 
   /** How many groups the replica has been in. */

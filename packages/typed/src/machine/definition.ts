@@ -142,6 +142,12 @@ export interface Platform {
 /** A command or a query, without its types. */
 export type StateFunction = (state: object, args: readonly unknown[]) => unknown;
 
+/** A change of a database's schema, which enters the log like a call of a migration. */
+export interface Step {
+  readonly name: string;
+  readonly args: readonly unknown[];
+}
+
 /** Options that were checked. */
 export interface Definition {
   /** The fields of the initial state. */
@@ -152,6 +158,8 @@ export interface Definition {
   readonly schemas: ReadonlyMap<string, readonly ArgumentSchema[]>;
   readonly frees: ReadonlySet<string>;
   readonly migrations: ReadonlySet<string>;
+  /** What callers propose, in this order, before their calls. A step that is repeated has no effect. */
+  readonly steps: readonly Step[];
   /**
    * The newest format that the program allows, which may be newer than any that this version of
    * Quorate knows.
@@ -199,6 +207,7 @@ export function definitionOf<State extends object, Commands, Queries>(
     schemas,
     frees,
     migrations,
+    steps: [],
     formatMax,
     rehearse: isOn("rehearse", options.rehearse ?? isDevelopment),
   };

@@ -2,7 +2,7 @@ import { hasCode, ignoreError, RaftError } from "@quorate/core";
 import { type Clock, innerOf, type LocalCopy, retryingTimeoutMsOf, Scope } from "@quorate/runtime";
 import type { ReplicatedReplica } from "./caller.ts";
 import type { Platform } from "./definition.ts";
-import type { ReplicatedQuery, UntypedListener } from "./machine.ts";
+import type { ReplicatedQuery, UntypedListener } from "./defined.ts";
 
 /** How long a listener waits before it tries again to follow a new replica, in milliseconds. */
 const retryMs = 100;

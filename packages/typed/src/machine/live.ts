@@ -16,6 +16,8 @@ import {
 const quietMs = 2000;
 /** The pause after a read has failed, in milliseconds. */
 const retryMs = 100;
+/** How many reads of a round are in progress at a time, so that they leave room for others. */
+const readCountMax = 32;
 /** A round is followed by a pause that is this many times as long, so that writes keep the processor. */
 const pauseFactor = 19;
 /** The longest such pause, in milliseconds. Most of a round through another host is spent waiting. */
@@ -159,8 +161,8 @@ export class LiveQueries<Query, Answer> {
         if (isInDoubt) {
           this.#outage = { error };
           for (const feed of this.#feeds.values()) feed.waiters.notify();
-          await scope.sleep(retryMs);
         }
+        await scope.sleep(retryMs);
         isInDoubt = true;
       }
     }
@@ -173,7 +175,13 @@ export class LiveQueries<Query, Answer> {
         if (isTransient(error) || options.signal?.aborted === true) throw error;
         fail(feed, error);
       });
-    await Promise.all(Array.from(this.#feeds.values(), refresh));
+    const feeds = [...this.#feeds.values()].values();
+    const refreshMore = async (): Promise<void> => {
+      for (const feed of feeds) await refresh(feed);
+    };
+    await Promise.all(
+      Array.from({ length: Math.min(readCountMax, this.#feeds.size) }, refreshMore),
+    );
     await new Promise<void>((resolve) => this.#deps.clock.defer(resolve));
   }
 

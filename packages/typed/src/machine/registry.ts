@@ -23,12 +23,13 @@ export class TypedRegistry implements CommandRegistry {
   reports: ReadonlyMap<NodeId, CommandReport> = new Map();
   readonly uses: Map<string, LogIndex> = new Map();
   readonly migrations: Set<string> = new Set();
-  /** What the seals of remote clients' sessions are made with; undefined until a handler has drawn one. */
-  secret: Uint8Array | undefined;
+  restoredIndex: CommandRegistry["restoredIndex"];
   readonly formatNewest: number;
   readonly formatMax: number;
   warn: CommandRegistry["warn"];
   readonly #formats: RegistryFormats;
+  /** The latest secret in the log, and the index of its entry. */
+  #secret: readonly [Uint8Array, LogIndex] | undefined;
 
   constructor(
     names: Iterable<string>,
@@ -42,6 +43,15 @@ export class TypedRegistry implements CommandRegistry {
 
   get format(): number {
     return this.#formats.used();
+  }
+
+  /**
+   * What the seals of remote clients' sessions are made with; undefined until a handler has drawn one. A restored
+   * group uses the numbers of sessions again, so it needs a new one.
+   */
+  get secret(): Uint8Array | undefined {
+    const [secret, index = 0] = this.#secret ?? [];
+    return index > (this.restoredIndex?.() ?? 0) ? secret : undefined;
   }
 
   formatOf(bytes: Uint8Array): number {
@@ -70,16 +80,16 @@ export class TypedRegistry implements CommandRegistry {
     return command?.name === undefined && command?.args[0] instanceof Map;
   }
 
-  /** Takes the arguments of an entry that runs no command: reports in `data`, or a new `secret`. */
-  add(data: unknown, secret?: unknown): void {
-    if (secret instanceof Uint8Array) this.secret = secret;
+  /** Takes the arguments of the entry at `index`, which runs no command: reports in `data`, or a new `secret`. */
+  add(data: unknown, secret?: unknown, index?: unknown): void {
+    if (secret instanceof Uint8Array && isCount(index)) this.#secret = [secret, index];
     const reports = new Map(this.reports);
     for (const [id, report] of entriesOf(data)) {
       if (!isCount(id)) continue;
-      const [names, index] = itemsOf(report);
+      const [names, reportIndex] = itemsOf(report);
       if (report === undefined) reports.delete(id);
-      else if (names instanceof Set && isCount(index)) {
-        reports.set(id, { names: new Set([...names].filter(isName)), index });
+      else if (names instanceof Set && isCount(reportIndex)) {
+        reports.set(id, { names: new Set([...names].filter(isName)), index: reportIndex });
       }
     }
     this.reports = reports;
@@ -88,15 +98,15 @@ export class TypedRegistry implements CommandRegistry {
   /** All of it as it is now, as plain data. */
   save(): unknown {
     const saved = [dataOf(this.reports), new Map(this.uses), new Set(this.migrations)];
-    return this.secret === undefined ? saved : [...saved, this.secret];
+    return [...saved, ...(this.#secret ?? [])];
   }
 
   /** Replaces all with what `save` gave, or with nothing if `data` is undefined. */
   restore(data: unknown): void {
-    const [reports, uses, migrations, secret] = itemsOf(data);
+    const [reports, uses, migrations, secret, secretIndex] = itemsOf(data);
     this.reports = new Map();
-    this.secret = undefined;
-    this.add(reports, secret);
+    this.#secret = undefined;
+    this.add(reports, secret, secretIndex);
     this.uses.clear();
     for (const [name, index] of entriesOf(uses)) {
       if (isName(name) && isCount(index)) this.uses.set(name, index);

@@ -22,9 +22,10 @@ import {
   type ReplicatedOptions,
   type ResultOf,
 } from "./definition.ts";
+import type { ReplicatedQuery } from "./defined.ts";
 import { type Formats, ownFormats } from "./format.ts";
 import { listen } from "./listeners.ts";
-import { type ReplicatedQuery, TypedMachine } from "./machine.ts";
+import { TypedMachine } from "./machine.ts";
 
 /** Commands or queries as their callers see them: without the state, and with promises. */
 export type ReplicatedCalls<Functions> = {
@@ -70,11 +71,8 @@ export type StateChange<Commands> =
       };
     }[keyof Commands];
 
-/** The definition of typed state, as far as it needs no HTTP. */
-export interface Replicated<State, Commands, Queries> extends StateMachineMaker<
-  ReplicatedQuery,
-  unknown
-> {
+/** The calls that every definition offers, wherever its state is. */
+export interface Callable<Commands, Queries> {
   /**
    * Returns the commands and queries as functions that call `replica`.
    *
@@ -125,7 +123,11 @@ export interface Replicated<State, Commands, Queries> extends StateMachineMaker<
 
   /** @internal */
   readonly servable: Servable;
+}
 
+/** The definition of typed state, as far as it needs no HTTP. */
+export interface Replicated<State, Commands, Queries>
+  extends StateMachineMaker<ReplicatedQuery, unknown>, Callable<Commands, Queries> {
   /**
    * Calls `listener` once with `restored`, and then, in order, for every command that `replica`
    * applies without an error. Resolves with a function that removes the listener.
@@ -175,16 +177,6 @@ export function replicatedWith<State extends object, Commands, Queries>(
   options: ReplicatedOptions<State, Commands, Queries>,
 ): Replicated<State, Commands, Queries> {
   const definition = definitionOf(options, platform.isDevelopment);
-  const callers = new WeakMap<ReplicatedReplica, Caller>();
-  const callerOf = (view: ReplicatedReplica): Caller => {
-    const replica = innerOf(view).target?.() ?? view;
-    const caller = callers.get(replica) ?? new Caller(definition, replica, platform.clock, formats);
-    callers.set(replica, caller);
-    return caller;
-  };
-  const all = [...definition.commands.keys(), ...definition.queries.keys()];
-  const methods = (call: (name: string, args: unknown[]) => unknown, names = all): object =>
-    Object.fromEntries(names.map((name) => [name, (...args: unknown[]) => call(name, args)]));
   const replicated: Replicated<State, Commands, Queries> = {
     newStateMachine(clock) {
       const pause = (): Promise<void> =>
@@ -192,23 +184,7 @@ export function replicatedWith<State extends object, Commands, Queries>(
       const machine = new TypedMachine(definition, platform, pause, formats);
       return withRegistry(exactlyOnce(machine), machine.registry);
     },
-    on(replica, callOptions = {}) {
-      checked(replica);
-      return typed(
-        methods((name, args) => {
-          const kind = definition.commands.has(name) ? "command" : "query";
-          const call = callerOf(replica)[kind](name, args, callOptions);
-          return innerOf(replica).simulated?.attend(call) ?? call;
-        }),
-      );
-    },
-    watch(replica, callOptions = {}) {
-      checked(replica);
-      const watch = (name: string, args: unknown[]): unknown =>
-        callerOf(replica).watch(name, args, callOptions);
-      return typed(methods(watch, [...definition.queries.keys()]));
-    },
-    servable: { definition, clock: platform.clock, callerOf },
+    ...callsOf<Commands, Queries>(definition, platform, formats),
     async onApplied(replica, listener) {
       if (typeof listener !== "function") {
         throw new RaftError("invalid_argument", "onApplied takes a replica and a function");
@@ -216,7 +192,7 @@ export function replicatedWith<State extends object, Commands, Queries>(
       return listen(checked(replica), platform, typed(inCurrentContext(platform.clock, listener)));
     },
     calls: typed(
-      methods((name, given) => {
+      methods(namesOf(definition), (name, given) => {
         const args = ownArguments(name, given);
         if (!definition.commands.has(name)) {
           return { kind: "read", query: { kind: "query", name, args } };
@@ -230,6 +206,51 @@ export function replicatedWith<State extends object, Commands, Queries>(
   };
   makersKeepingNoCommands.add(replicated.newStateMachine);
   return replicated;
+}
+
+/** The calls of `definition`. */
+export function callsOf<Commands, Queries>(
+  definition: Definition,
+  platform: Platform,
+  formats: Formats,
+): Callable<Commands, Queries> {
+  const callers = new WeakMap<ReplicatedReplica, Caller>();
+  const callerOf = (view: ReplicatedReplica): Caller => {
+    const replica = innerOf(view).target?.() ?? view;
+    const caller = callers.get(replica) ?? new Caller(definition, replica, platform.clock, formats);
+    callers.set(replica, caller);
+    return caller;
+  };
+  const names = namesOf(definition);
+  return {
+    on(replica, options = {}) {
+      checked(replica);
+      return typed(
+        methods(names, (name, args) => {
+          const kind = definition.commands.has(name) ? "command" : "query";
+          const call = callerOf(replica)[kind](name, args, options);
+          return innerOf(replica).simulated?.attend(call) ?? call;
+        }),
+      );
+    },
+    watch(replica, options = {}) {
+      checked(replica);
+      const queries = [...definition.queries.keys()];
+      return typed(methods(queries, (name, args) => callerOf(replica).watch(name, args, options)));
+    },
+    servable: { definition, clock: platform.clock, callerOf },
+  };
+}
+
+function namesOf({ commands, queries }: Definition): readonly string[] {
+  return [...commands.keys(), ...queries.keys()];
+}
+
+function methods(
+  names: readonly string[],
+  call: (name: string, args: unknown[]) => unknown,
+): object {
+  return Object.fromEntries(names.map((name) => [name, (...args: unknown[]) => call(name, args)]));
 }
 
 function checked(replica: ReplicatedReplica): ReplicatedReplica {

@@ -1,0 +1,274 @@
+import { constants, DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
+import { isError, messageOf, RaftError } from "@quorate/core";
+import { put } from "@quorate/typed";
+import { SqliteError, type SqlValue, type SqlWriter } from "./api.ts";
+import {
+  type Author,
+  checkedWordsOf,
+  checkStatement,
+  isAllowed,
+  refusal,
+  replaceDateFunctions,
+} from "./rules.ts";
+
+/** The most that one statement returns. The limit on bytes also holds for each value and each row. */
+const rowCountMax = 100_000;
+const bytesMax = 32 * 1024 * 1024;
+/** After the greatest rowid, SQLite draws one at random, or ends the transaction. No count gets from here to there. */
+const rowidMax = 2n ** 63n - 2n ** 53n;
+/**
+ * The result codes that every replica gets for the same statement: an error in the SQL, a value that is too large,
+ * a constraint, a wrong type, a refusal, and a wrong parameter. Any other, such as a full disk, is this replica's.
+ */
+const commonCodes: ReadonlySet<number> = new Set([1, 18, 19, 20, 23, 25]);
+/** A wrong command to an FTS5 table has this code, although nothing is damaged. */
+const wrongFtsCommand = 267;
+
+/** A statement of a command or a query. */
+interface Prepared {
+  readonly statement: StatementSync;
+  readonly isWrite: boolean;
+  readonly returnsRows: boolean;
+}
+
+type Row = Record<string, SqlValue>;
+
+/** SQLite's extended result code, if `error` has one. */
+export function errcodeOf(error: unknown): number | undefined {
+  return isError(error) && "errcode" in error ? Number(error.errcode) : undefined;
+}
+
+/** The connection to a replica's database, through which a program's SQL can do only what the rules allow. */
+export class Connection {
+  readonly database: DatabaseSync;
+  /** The values and the counts of changes of the writes since the last `as` began. */
+  writes: unknown[] = [];
+  /** Is added to the message of an error in the SQL, such as that of a missing table. */
+  hint = "";
+  readonly #own = new Map<string, StatementSync>();
+  /** A statement is authorized when it is prepared, so commands and queries share none. */
+  #prepared = { command: new WeakMap<object, Prepared>(), query: new WeakMap<object, Prepared>() };
+  readonly #handles = { command: this.#handleFor("command"), query: this.#handleFor("query") };
+  #author: Author = "own";
+  #hasSeenWrite = false;
+  /** A failure of this replica, which the program may have caught. */
+  #fault: RaftError | undefined;
+
+  /** Throws SQLite's error. */
+  constructor(path: string) {
+    this.database = new DatabaseSync(path, { timeout: 1000, limits: { length: bytesMax } });
+    replaceDateFunctions(this.database);
+    const writing: readonly number[] = [
+      constants.SQLITE_INSERT,
+      constants.SQLITE_UPDATE,
+      constants.SQLITE_DELETE,
+    ];
+    this.database.setAuthorizer((action, first, second, schema) => {
+      this.#hasSeenWrite ||= writing.includes(action);
+      const isFine = isAllowed(this.#author, action, first ?? "", second ?? "", schema ?? "");
+      return isFine ? constants.SQLITE_OK : constants.SQLITE_DENY;
+    });
+  }
+
+  /** One of Quorate's own statements. */
+  own(sql: string): StatementSync {
+    return this.#own.get(sql) ?? this.#own.getOrInsert(sql, this.database.prepare(sql));
+  }
+
+  /** Runs a function of the program's. Whatever that catches, this throws `storage_failed` after a fault. */
+  as<T>(author: "command" | "query", work: (db: SqlWriter) => T): T {
+    return this.#during(author, () => work(this.#handles[author]));
+  }
+
+  /** Whether `error` is the fault of this replica that `as` or `runStep` has just thrown. */
+  isFault(error: unknown): boolean {
+    return this.#fault !== undefined && error === this.#fault;
+  }
+
+  /** Runs the statements of a step of the schema, in a transaction with foreign keys off. Throws as `as` does. */
+  runStep(sql: string): void {
+    const phase = (author: Author, work: () => void): void =>
+      this.#during(author, () => this.#guarded(work));
+    this.#prepared = { command: new WeakMap(), query: new WeakMap() };
+    this.hint = "";
+    phase("own", () => {
+      checkedWordsOf(sql);
+      for (const { name } of this.own("SELECT name FROM sqlite_temp_schema").all()) {
+        this.database.exec(`DROP TRIGGER temp.${quoted(name)}`);
+      }
+    });
+    phase("step", () => this.database.exec(sql));
+    phase("own", () => {
+      this.checkContents();
+      this.guardRowids();
+    });
+  }
+
+  /** Throws `SqliteError` if the schema or the rows are such that commands could not run on them. */
+  checkContents(): void {
+    for (const { sql } of this.own("SELECT sql FROM sqlite_schema WHERE sql NOT NULL").all()) {
+      checkedWordsOf(String(sql));
+    }
+    const orphan = this.database
+      .prepare('SELECT "table", parent FROM pragma_foreign_key_check')
+      .get();
+    if (orphan !== undefined) {
+      throw refusal(
+        `a row of ${String(orphan["table"])} refers to no row of ${String(orphan["parent"])}`,
+      );
+    }
+    for (const table of this.#tablesWithRowids()) {
+      const found = this.database
+        .prepare(`SELECT 1 FROM ${table} WHERE _rowid_ > ${rowidMax}`)
+        .get();
+      if (found !== undefined) throw refusal(`a rowid of ${table} is above ${rowidMax}`);
+    }
+  }
+
+  /** Adds triggers to this connection that keep all rowids below their limit. */
+  guardRowids(): void {
+    for (const [at, table] of this.#tablesWithRowids().entries()) {
+      for (const event of ["INSERT", "UPDATE"]) {
+        this.database.exec(`
+          CREATE TEMP TRIGGER quorate_${event}_${at} BEFORE ${event} ON main.${table} WHEN NEW._rowid_ > ${rowidMax}
+          BEGIN SELECT RAISE(ABORT, 'a rowid must be at most ${rowidMax}'); END`);
+      }
+    }
+  }
+
+  #tablesWithRowids(): string[] {
+    const sql = `SELECT name FROM pragma_table_list WHERE schema = 'main' AND type = 'table' AND NOT wr
+      AND name NOT GLOB 'sqlite_*' AND name NOT GLOB 'quorate_*'`;
+    return this.own(sql)
+      .all()
+      .map(({ name }) => quoted(name));
+  }
+
+  #during<T>(author: Author, work: () => T): T {
+    [this.#author, this.#fault, this.writes] = [author, undefined, []];
+    try {
+      return work();
+    } finally {
+      this.#author = "own";
+      // oxlint-disable-next-line no-unsafe-finally -- a fault takes the place of any result, and of any error
+      if (this.#fault !== undefined) throw this.#fault;
+    }
+  }
+
+  #handleFor(author: "command" | "query"): SqlWriter {
+    const run = (sql: TemplateStringsArray, values: readonly unknown[], rowsMax: number) => {
+      if (this.#author !== author)
+        throw new TypeError("db can be used only until its function returns");
+      return this.#guarded(() =>
+        this.#execute(this.#prepare(author, sql, values.length), values.map(bound), rowsMax),
+      );
+    };
+    const handle = {
+      run: (sql: TemplateStringsArray, ...values: unknown[]) => ({
+        changes: run(sql, values, 0).changes,
+      }),
+      get: (sql: TemplateStringsArray, ...values: unknown[]) => run(sql, values, 1).rows[0],
+      all: (sql: TemplateStringsArray, ...values: unknown[]) => run(sql, values, Infinity).rows,
+    };
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- only the caller knows its columns
+    return Object.freeze(handle) as SqlWriter;
+  }
+
+  #prepare(author: "command" | "query", sql: TemplateStringsArray, valueCount: number): Prepared {
+    const known = this.#prepared[author].get(sql);
+    if (known !== undefined) return known;
+    if (!Array.isArray(sql?.raw) || !Object.isFrozen(sql)) {
+      throw new TypeError(
+        "write the statement as a tagged template, without parentheses: db.run`…`",
+      );
+    }
+    const text = sql.join(" ? ");
+    const words = checkedWordsOf(text);
+    checkStatement(words, valueCount);
+    this.#hasSeenWrite = false;
+    const statement = this.database.prepare(text, { readBigInts: true });
+    const [isWrite, returnsRows] = [this.#hasSeenWrite, statement.columns().length > 0];
+    return this.#prepared[author].getOrInsert(sql, { statement, isWrite, returnsRows });
+  }
+
+  /** Keeps the first `rowsMax` rows. A write runs to its end, where its constraints are checked. */
+  #execute(
+    { statement, isWrite, returnsRows }: Prepared,
+    values: SQLInputValue[],
+    rowsMax: number,
+  ) {
+    const rows: Row[] = [];
+    let [changes, bytes] = [0, 0];
+    if (returnsRows) {
+      for (const found of statement.iterate(...values)) {
+        if (isWrite) changes += 1;
+        if (rows.length < rowsMax) bytes += addRow(rows, found);
+        if (rows.length > rowCountMax || bytes > bytesMax) {
+          throw new RangeError(
+            `a statement returns at most ${rowCountMax} rows and ${bytesMax} bytes: add a LIMIT`,
+          );
+        }
+        if (!isWrite && rows.length >= rowsMax) break;
+      }
+    } else changes = Number(statement.run(...values).changes);
+    if (isWrite) this.writes.push(changes, ...values);
+    return { rows, changes };
+  }
+
+  /** Tells the errors of the SQL from the faults of this replica, after which nothing more runs. */
+  #guarded<T>(work: () => T): T {
+    if (this.#fault !== undefined) throw this.#fault;
+    try {
+      return work();
+    } catch (error) {
+      const errcode = errcodeOf(error);
+      const isCommon =
+        errcode === undefined || errcode === wrongFtsCommand || commonCodes.has(errcode & 0xff);
+      if (!isCommon || (this.#author !== "query" && !this.database.isTransaction)) {
+        const reason = `SQLite has failed in ${this.database.location()}: ${messageOf(error)}`;
+        throw (this.#fault = new RaftError("storage_failed", reason, { cause: error }));
+      }
+      if (errcode === undefined || error instanceof SqliteError) throw error;
+      const message = messageOf(error);
+      const isRefused = /not authorized|is prohibited/.test(message);
+      const hint = isRefused
+        ? ": a query cannot write, and nothing may depend on the replica"
+        : this.hint;
+      throw new SqliteError(isRefused || errcode === 1 ? message + hint : message, errcode);
+    }
+  }
+}
+
+/** `value` as SQLite must get it. Left alone, a whole number would be a `REAL`, and a `Date` would be `NULL`. */
+function bound(value: unknown): SQLInputValue {
+  if (typeof value === "boolean" || Number.isSafeInteger(value)) return BigInt(Number(value));
+  if (typeof value === "number" && !Number.isNaN(value)) return value;
+  if (typeof value === "string" && value.isWellFormed()) return value;
+  if (value === null || typeof value === "bigint" || value instanceof Uint8Array) return value;
+  const kind =
+    typeof value === "object"
+      ? "an object"
+      : typeof value === "string"
+        ? "half a character"
+        : String(value);
+  throw new TypeError(
+    `a statement takes null, booleans, numbers, bigints, strings and Uint8Arrays: got ${kind}`,
+  );
+}
+
+/** Adds `found` to `rows` as an ordinary object, and returns roughly how many bytes it has. */
+function addRow(rows: Row[], found: Row): number {
+  const row: Row = {};
+  let bytes = 0;
+  for (const [name, value] of Object.entries(found)) {
+    const isSmall = typeof value === "bigint" && Number.isSafeInteger(Number(value));
+    put(row, name, isSmall ? Number(value) : value);
+    bytes += typeof value === "string" || value instanceof Uint8Array ? 8 + value.length : 8;
+  }
+  rows.push(row);
+  return bytes;
+}
+
+function quoted(name: unknown): string {
+  return `"${String(name).replaceAll('"', '""')}"`;
+}

@@ -1,0 +1,344 @@
+import { createHash } from "node:crypto";
+import { type Entry, type LogIndex, messageOf, RaftError } from "@quorate/core";
+import {
+  Alerts,
+  type DurableBatch,
+  type DurableSnapshots,
+  type DurableStateMachine,
+  exactlyOnce,
+  machineFolders,
+  type StateMachine,
+  withRegistry,
+} from "@quorate/runtime";
+import {
+  cannotApply,
+  copyOf,
+  decodeData,
+  DefinedMachine,
+  type Definition,
+  encodeData,
+  ownFormats,
+  type Platform,
+  type ReplicatedQuery,
+  type StateFunction,
+  type Step,
+  type TypedFormat,
+} from "@quorate/typed";
+import { crc32c } from "@quorate/wire";
+import type { Connection } from "./connection.ts";
+import { DatabaseFiles } from "./files.ts";
+
+/** A function that blocks the event loop for this many milliseconds causes a warning. */
+const slowMs = 500;
+/** The name of a step in the log, with its number. */
+const stepName = /^step (\d+) of the schema \([0-9a-f]+\)$/;
+/** The first byte of a command that belongs to a session or has a key. */
+const sessionMark = 0xff;
+
+/** packages/typed/FORMAT.md describes these tables. */
+const ownTables = `
+  CREATE TABLE IF NOT EXISTS quorate_state AS SELECT 1 AS format, 0 AS applied, 0 AS digest, NULL AS registry;
+  CREATE TABLE IF NOT EXISTS quorate_sessions (key TEXT PRIMARY KEY, value BLOB NOT NULL);`;
+
+/** How a command or a step has ended. It has `writes` unless it has thrown. */
+interface Attempt {
+  readonly bytes: Uint8Array;
+  readonly writes?: readonly unknown[];
+  readonly thrown?: unknown;
+}
+
+/** The step with the SQL in `text`, at the place `at` in its list. An edit gives it another name. */
+export function stepOf(text: string, at: number): Step {
+  const sql = text.replaceAll("\r\n", "\n");
+  const hash = createHash("sha256").update(sql).digest("hex").slice(0, 16);
+  return { name: `step ${at + 1} of the schema (${hash})`, args: [sql] };
+}
+
+/** Opens the state machine of `definition` on the database in `dir`. */
+export async function openSqliteMachine(
+  dir: string,
+  definition: Definition,
+  platform: Platform,
+): Promise<StateMachine<ReplicatedQuery, unknown>> {
+  const files = await DatabaseFiles.open(dir);
+  const inner = new SqliteMachine(files, definition, platform);
+  try {
+    inner.load();
+  } catch (error) {
+    await files.close();
+    throw error;
+  }
+  const machine = exactlyOnce(inner);
+  const applyTogether = machine.apply.bind(machine);
+  // A step needs a transaction of its own, so every entry outside a session is a batch by itself.
+  const applyApart = async (entries: readonly Entry[]): Promise<Uint8Array[]> => {
+    await files.hold;
+    const results: Uint8Array[] = [];
+    for (let start = 0, end = 1; start < entries.length; end++) {
+      if (isOfSession(entries[start]) && isOfSession(entries[end])) continue;
+      for (const result of await applyTogether(entries.slice(start, end))) results.push(result);
+      start = end;
+    }
+    return results;
+  };
+  machine.apply = (entries) =>
+    files.hold === undefined && entries.every(isOfSession)
+      ? applyTogether(entries)
+      : applyApart(entries);
+  machineFolders.set(machine, () => files.isDeleted());
+  return withRegistry(machine, inner.registry);
+}
+
+function isOfSession(entry: Entry | undefined): boolean {
+  return entry?.data[0] === sessionMark;
+}
+
+/**
+ * Runs the commands and queries of a definition on one replica, whose state is a SQLite database. A batch is one
+ * transaction, with the applied index and the sessions, and each command has a savepoint in it.
+ */
+class SqliteMachine
+  extends DefinedMachine
+  implements DurableStateMachine<ReplicatedQuery, unknown>
+{
+  readonly keepsCommands = false;
+  readonly #files: DatabaseFiles;
+  readonly #alerts: Alerts;
+  #appliedIndex: LogIndex = 0;
+  /** A running checksum of what all commands have written and returned. */
+  #digest = 0;
+  /** Why the next step has failed, if it has since this replica started. */
+  #stepFailure: string | undefined;
+
+  readonly snapshots: DurableSnapshots = {
+    kind: "durable",
+    appliedIndex: async () => {
+      const index = this.#appliedIndex;
+      await this.#files.sync();
+      return index;
+    },
+    pin: async () => this.#files.pin(),
+    restore: async (chunks, index) => {
+      await this.#files.replace(chunks, (incoming) => adopt(incoming, index));
+      this.load();
+    },
+  };
+
+  constructor(files: DatabaseFiles, definition: Definition, platform: Platform) {
+    super(definition, platform, ownFormats);
+    this.#files = files;
+    this.#alerts = new Alerts({ windowMs: 60_000 }, platform.clock);
+  }
+
+  /** Reads what the database says about the log. Throws unless this version can go on from there. */
+  load(): void {
+    const { connection } = this.#files;
+    connection.database.exec(ownTables);
+    const { format, applied, digest, registry } =
+      connection.own("SELECT * FROM quorate_state").get() ?? {};
+    if (format !== 1) {
+      throw new RaftError(
+        "unsupported_version",
+        "the database is of a later version of Quorate: upgrade this node",
+      );
+    }
+    [this.#appliedIndex, this.#digest] = [Number(applied), Number(digest)];
+    this.registry.restore(registry instanceof Uint8Array ? decodeData(registry) : undefined);
+    const edited = this.#stepsDone().find((name) => !this.registry.names.has(name));
+    if (edited !== undefined) {
+      const remedy =
+        "A step that has run must stay as it was, so restore it, and add a new step for the change";
+      throw new RaftError(
+        "state_machine_failed",
+        `${edited} has run, and this program has edited or lacks it. ${remedy}`,
+      );
+    }
+    this.checkMigrations();
+    this.#updateHint();
+  }
+
+  apply(entries: readonly Entry[], batch: DurableBatch): readonly Uint8Array[] {
+    const { connection } = this.#files;
+    const [only, second] = entries;
+    const isStep = only && !second && stepName.test(this.registry.nameOf(only.data) ?? "");
+    // With foreign keys on, the usual way to rebuild a table would delete the rows that refer to it.
+    if (isStep) connection.database.exec("PRAGMA foreign_keys = OFF");
+    connection.own("BEGIN IMMEDIATE").run();
+    try {
+      const results = entries.map((entry) => this.#applyOne(entry));
+      for (const { key, value } of batch.sessionChanges(results)) {
+        if (value === undefined)
+          connection.own("DELETE FROM quorate_sessions WHERE key = ?").run(key);
+        else connection.own(savingSession).run(key, value);
+      }
+      const state = [BigInt(batch.index), BigInt(this.#digest), encodeData(this.registry.save())];
+      connection
+        .own("UPDATE quorate_state SET applied = ?, digest = ?, registry = ?")
+        .run(...state);
+      connection.own("COMMIT").run();
+      this.#appliedIndex = batch.index;
+      this.#files.onCommit();
+      return results;
+    } finally {
+      if (connection.database.isTransaction) connection.own("ROLLBACK").run();
+      if (isStep) connection.database.exec("PRAGMA foreign_keys = ON");
+    }
+  }
+
+  sessionRecords(): Uint8Array[] {
+    const rows = this.#files.connection.own("SELECT value FROM quorate_sessions").all();
+    return rows.flatMap(({ value }) => (value instanceof Uint8Array ? [value] : []));
+  }
+
+  digest(): Uint8Array {
+    const view = new DataView(new ArrayBuffer(4));
+    view.setUint32(0, this.#digest);
+    return new Uint8Array(view.buffer);
+  }
+
+  memoryBytes(): number {
+    return 0;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#files.close();
+  }
+
+  protected usedFormat(): number {
+    return 1;
+  }
+
+  protected newFields(): ReadonlyMap<string, unknown> {
+    return new Map();
+  }
+
+  protected answerOf(run: StateFunction, args: readonly unknown[], name: string): unknown {
+    return this.#timed(name, () =>
+      this.#files.connection.as("query", (db) => copyOf(run(db, args))),
+    );
+  }
+
+  protected rehearsalOf(
+    run: StateFunction,
+    args: readonly unknown[],
+    format: TypedFormat,
+  ): unknown {
+    const { connection } = this.#files;
+    connection.own("BEGIN IMMEDIATE").run();
+    try {
+      const { bytes, writes } = this.#attempt(format, () =>
+        connection.as("command", (db) => format.encodeReturned(run(db, args))),
+      );
+      return [bytes, writes];
+    } finally {
+      if (connection.database.isTransaction) connection.own("ROLLBACK").run();
+    }
+  }
+
+  protected listen(): void {
+    throw new RaftError("invalid_argument", "a database has no onApplied: use a live query");
+  }
+
+  #applyOne({ index, data }: Entry): Uint8Array {
+    const { connection } = this.#files;
+    const format = this.formats.of("command", data);
+    const { name, args } = format.decodeCommand(data);
+    if (name === undefined) {
+      this.registry.add(args[0], args[1], index);
+      return format.encodeReturned(undefined);
+    }
+    if (stepName.test(name)) return this.#applyStep(name, String(args[0]), index, format);
+    const run = this.use(name, index);
+    const { bytes, writes } = this.#timed(name, () =>
+      this.#attempt(format, () =>
+        connection.as("command", (db) => format.encodeReturned(run(db, args))),
+      ),
+    );
+    // The text of an error may differ between versions, and a command that has thrown has changed nothing.
+    if (writes !== undefined)
+      this.#digest = crc32c(bytes, crc32c(encodeData(writes), this.#digest));
+    return bytes;
+  }
+
+  /** The SQL comes from the log, since a step that has failed may have been edited since. */
+  #applyStep(name: string, sql: string, index: LogIndex, format: TypedFormat): Uint8Array {
+    const { registry } = this;
+    const done = format.encodeReturned(undefined);
+    if (registry.migrations.has(name)) return done;
+    const { bytes, writes, thrown } = this.#attempt(format, () => {
+      const isNext = Number(stepName.exec(name)?.[1]) === this.#stepsDone().length + 1;
+      if (!isNext) throw new Error("it does not follow the steps that have run");
+      this.#files.connection.runStep(sql);
+      return done;
+    });
+    if (writes === undefined && registry.names.has(name)) {
+      this.#stepFailure = messageOf(thrown);
+      const reason = `${name} has failed, and has changed nothing: ${this.#stepFailure}. Correct the step, or the data`;
+      if (this.#alerts.note(name)) registry.warn?.(new RaftError("invalid_argument", reason));
+    } else if (writes !== undefined) {
+      if (!registry.names.has(name)) throw cannotApply(name, index);
+      registry.uses.set(name, index);
+      registry.migrations.add(name);
+      this.#digest = crc32c(encodeData(name), this.#digest);
+      this.#stepFailure = undefined;
+    }
+    this.#updateHint();
+    return bytes;
+  }
+
+  /** Runs `work` in a savepoint. If it throws, there are no `writes`. Throws only a fault of this replica. */
+  #attempt(format: TypedFormat, work: () => Uint8Array): Attempt {
+    const { connection } = this.#files;
+    let attempt: Attempt;
+    connection.own("SAVEPOINT command").run();
+    try {
+      attempt = { bytes: work(), writes: connection.writes };
+    } catch (thrown) {
+      if (connection.isFault(thrown)) throw thrown;
+      attempt = { bytes: format.encodeThrown(thrown, this.definition.errors), thrown };
+      connection.own("ROLLBACK TO command").run();
+    }
+    connection.own("RELEASE command").run();
+    return attempt;
+  }
+
+  #timed<T>(name: string, work: () => T): T {
+    const startMs = this.platform.clock.now();
+    const result = work();
+    const ms = Math.round(this.platform.clock.now() - startMs);
+    if (ms >= slowMs && this.#alerts.note(name)) {
+      const reason = `${name} has blocked the event loop for ${ms} ms, which can cause an election: add an index, or do less in one call`;
+      this.registry.warn?.(new RaftError("busy", reason));
+    }
+    return result;
+  }
+
+  #stepsDone(): string[] {
+    return [...this.registry.migrations].filter((name) => stepName.test(name));
+  }
+
+  #updateHint(): void {
+    const count = this.#stepsDone().length;
+    const why =
+      this.#stepFailure === undefined
+        ? "has not run yet, and needs every member to have it"
+        : `has failed: ${this.#stepFailure}`;
+    this.#files.connection.hint =
+      count < this.definition.steps.length ? ` (step ${count + 1} of the schema ${why})` : "";
+  }
+}
+
+const savingSession =
+  "INSERT INTO quorate_sessions VALUES (?, ?) ON CONFLICT DO UPDATE SET value = excluded.value";
+
+/** Makes `incoming` the state after the entry at `index`. It may be any SQLite file, with which a group is founded. */
+function adopt(incoming: Connection, index: LogIndex): void {
+  incoming.database.exec(ownTables);
+  const applied = Number(incoming.own("SELECT applied FROM quorate_state").get()?.["applied"]);
+  if (applied === 0 || applied > index) {
+    incoming.checkContents();
+    // A file from a backup has the sessions of another log.
+    incoming.database.exec("DELETE FROM quorate_sessions");
+  }
+  incoming.own("UPDATE quorate_state SET applied = ?").run(BigInt(index));
+}
