@@ -1,14 +1,7 @@
 // The scenes for the functions that replicas, typed state and hosts call.
 import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import {
-  freePorts,
-  NodeClock,
-  NodeRandom,
-  replicated,
-  type StartOptions,
-  whileLeader,
-} from "@quorate/node";
+import { freePorts, NodeClock, NodeRandom, type StartOptions, whileLeader } from "@quorate/node";
 import {
   type CompanionHost,
   exactlyOnce,
@@ -21,6 +14,7 @@ import { LoopbackHub } from "@quorate/runtime/testing";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { startHost } from "../../src/host/start.ts";
 import { startReplica } from "../../src/replica/start.ts";
+import { replicated } from "../../src/typed/replicated.ts";
 import { temporaryDirectory } from "../../../node/test/processes.ts";
 import { smallBuffers } from "../../../node/test/small-buffers.ts";
 import { until } from "../../../node/test/until.ts";
@@ -268,6 +262,27 @@ export const typed: Stage = async (trial) => {
   return { act: () => calls.add(1).then(() => calls.count()), serve: () => calls.reset() };
 };
 
+/** Typed state that a remote client calls. */
+export const handler: Stage = async (trial) => {
+  const counter = replicated({
+    initial: () => ({ count: 0 }),
+    commands: { add: (state) => (state.count += 1) },
+    schemas: { add: [] },
+  });
+  const opened = await start(trial, { stateMachine: counter.newStateMachine() });
+  const access = trial.fn("access", () => "ann");
+  const { fetch } = counter.handler(opened, { access, onError: trial.onError });
+  const headers = { "content-type": "application/json", "x-quorate-timeout-ms": "60000" };
+  return {
+    async act() {
+      const post = { method: "POST", headers, body: "{}" };
+      const response = await fetch(new Request("http://localhost/v1/call/add", post));
+      if (!response.ok) throw new Error(await response.text());
+    },
+    serve: () => counter.on(opened).add(),
+  };
+};
+
 async function hostStarter(trial: Trial) {
   const options = {
     id: 1,
@@ -290,6 +305,17 @@ export const hosted: Stage = async (trial) => {
   });
   const hasStopped = (): boolean => trial.warnings.some((text) => text.includes("has stopped"));
   return { ...sceneOf(trial, group), hasStopped };
+};
+
+/** A host that tells of its copies. */
+export const listenedHost: Stage = async (trial) => {
+  const host = await (await hostStarter(trial))();
+  trial.as("registration", () => host.onCopy(trial.listener("onCopy")));
+  const write = async (name: string): Promise<unknown> => {
+    const options = { stateMachine: () => machineOf(trial), copies: 1, create: true };
+    return (await host.replica(name, options)).propose("a");
+  };
+  return { act: () => write("a"), serve: () => write("b") };
 };
 
 /** A host that asks for the state machine of a group after a restart. */
