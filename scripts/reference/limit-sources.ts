@@ -19,6 +19,9 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
   "client/src/api/store/watch-list.ts": {
     "Watches on one stream": "watchCountMax",
   },
+  "client/src/api/typed.ts": {
+    "Live queries of a client": "watchCountMax",
+  },
   "client/src/store/watches.ts": {
     "Watches of a client": "watchCountMax",
     "Memory for the changes of a client's watches": "budgetBytesMax",
@@ -107,6 +110,14 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
   },
   "server/src/operation/host-service.ts": {
     "Backups and restores that commands may have in progress at one host": "transferCountMax",
+  },
+  "server/src/typed/streams.ts": {
+    "Live queries of a handler": "queryCountMax",
+  },
+  "server/src/typed/values.ts": {
+    "Body of a request to a handler": "bodyBytesMax",
+    "Depth of the arguments of a call": "depthMax",
+    "Factor by which repeated objects may enlarge the arguments": "growthMax",
   },
   "store/src/member/parts.ts": {
     "Smallest reserve for locks, leaders and jobs": "reserveBytesMin",
