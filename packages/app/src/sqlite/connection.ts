@@ -24,6 +24,15 @@ const commonCodes: ReadonlySet<number> = new Set([1, 18, 19, 20, 23, 25]);
 /** A wrong command to an FTS5 table has this code, although nothing is damaged. */
 const wrongFtsCommand = 267;
 
+/** What is added to SQLite's own words for a refusal. */
+const refusalHints: Readonly<Record<Author, string>> = {
+  own: "",
+  step: ": a step may use only the program's own tables, and nothing that could differ between replicas",
+  command:
+    ": a command may use only the program's own tables, and nothing that could differ between replicas",
+  query: ": a query cannot write, and may use only the program's own tables",
+};
+
 /** A statement of a command or a query. */
 interface Prepared {
   readonly statement: StatementSync;
@@ -56,7 +65,11 @@ export class Connection {
 
   /** Throws SQLite's error. */
   constructor(path: string) {
-    this.database = new DatabaseSync(path, { timeout: 1000, limits: { length: bytesMax } });
+    this.database = new DatabaseSync(path, {
+      timeout: 1000,
+      readBigInts: true,
+      limits: { length: bytesMax },
+    });
     replaceDateFunctions(this.database);
     const writing: readonly number[] = [
       constants.SQLITE_INSERT,
@@ -70,9 +83,9 @@ export class Connection {
     });
   }
 
-  /** One of Quorate's own statements. */
+  /** One of Quorate's own statements. Each returns bigints, since a number may not hold the last rowid. */
   own(sql: string): StatementSync {
-    return this.#own.get(sql) ?? this.#own.getOrInsert(sql, this.database.prepare(sql));
+    return this.#own.getOrInsertComputed(sql, () => this.database.prepare(sql));
   }
 
   /** Runs a function of the program's. Whatever that catches, this throws `storage_failed` after a fault. */
@@ -106,7 +119,11 @@ export class Connection {
 
   /** Throws `SqliteError` if the schema or the rows are such that commands could not run on them. */
   checkContents(): void {
-    for (const { sql } of this.own("SELECT sql FROM sqlite_schema WHERE sql NOT NULL").all()) {
+    const others = `SELECT name, sql FROM sqlite_schema
+      WHERE sql NOT NULL AND NOT (type = 'table' AND name IN ('quorate_state', 'quorate_sessions'))`;
+    for (const { name, sql } of this.own(others).all()) {
+      if (/\bquorate_/i.test(String(sql)))
+        throw refusal(`${String(name)} uses a name that begins with quorate_`);
       checkedWordsOf(String(sql));
     }
     const orphan = this.database
@@ -186,7 +203,7 @@ export class Connection {
     const words = checkedWordsOf(text);
     checkStatement(words, valueCount);
     this.#hasSeenWrite = false;
-    const statement = this.database.prepare(text, { readBigInts: true });
+    const statement = this.database.prepare(text);
     const [isWrite, returnsRows] = [this.#hasSeenWrite, statement.columns().length > 0];
     return this.#prepared[author].getOrInsert(sql, { statement, isWrite, returnsRows });
   }
@@ -231,9 +248,7 @@ export class Connection {
       if (errcode === undefined || error instanceof SqliteError) throw error;
       const message = messageOf(error);
       const isRefused = /not authorized|is prohibited/.test(message);
-      const hint = isRefused
-        ? ": a query cannot write, and nothing may depend on the replica"
-        : this.hint;
+      const hint = isRefused ? refusalHints[this.#author] : this.hint;
       throw new SqliteError(isRefused || errcode === 1 ? message + hint : message, errcode);
     }
   }

@@ -23,6 +23,7 @@ import {
   type StateFunction,
   type Step,
   type TypedFormat,
+  TypedRegistry,
 } from "@quorate/typed";
 import { crc32c } from "@quorate/wire";
 import type { Connection } from "./connection.ts";
@@ -136,7 +137,7 @@ class SqliteMachine
     connection.database.exec(ownTables);
     const { format, applied, digest, registry } =
       connection.own("SELECT * FROM quorate_state").get() ?? {};
-    if (format !== 1) {
+    if (format !== 1n) {
       throw new RaftError(
         "unsupported_version",
         "the database is of a later version of Quorate: upgrade this node",
@@ -334,10 +335,13 @@ const savingSession =
 /** Makes `incoming` the state after the entry at `index`. It may be any SQLite file, with which a group is founded. */
 function adopt(incoming: Connection, index: LogIndex): void {
   incoming.database.exec(ownTables);
-  const applied = Number(incoming.own("SELECT applied FROM quorate_state").get()?.["applied"]);
-  if (applied === 0 || applied > index) {
+  const { applied, registry } = incoming.own("SELECT * FROM quorate_state").get() ?? {};
+  if (applied === 0n || Number(applied) > index) {
     incoming.checkContents();
-    // A file from a backup has the sessions of another log.
+    // A file from a backup describes another log. Of that, only the steps and migrations that have run still hold.
+    const kept = new TypedRegistry([]);
+    if (registry instanceof Uint8Array) kept.restore(decodeData(registry));
+    incoming.own("UPDATE quorate_state SET registry = ?").run(encodeData(kept.saveMigrations()));
     incoming.database.exec("DELETE FROM quorate_sessions");
   }
   incoming.own("UPDATE quorate_state SET applied = ?").run(BigInt(index));

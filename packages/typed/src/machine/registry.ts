@@ -101,6 +101,11 @@ export class TypedRegistry implements CommandRegistry {
     return [...saved, ...(this.#secret ?? [])];
   }
 
+  /** What `save` gives, without all that belongs to one log. */
+  saveMigrations(): unknown {
+    return [new Map(), new Map(), new Set(this.migrations)];
+  }
+
   /** Replaces all with what `save` gave, or with nothing if `data` is undefined. */
   restore(data: unknown): void {
     const [reports, uses, migrations, secret, secretIndex] = itemsOf(data);

@@ -1,0 +1,115 @@
+// The schema changes through the log.
+import { expect, onTestFinished, test } from "vitest";
+import { testGroup } from "../../src/test-group/test-group.ts";
+import { anySql, notesTable } from "./databases.ts";
+
+async function open(...schema: string[]) {
+  const warnings: string[] = [];
+  const onError = ({ message }: Error): unknown => warnings.push(message);
+  const group = await testGroup({ stateMachine: anySql(...schema), onError });
+  onTestFinished(() => group.close());
+  /** Restarts the replicas at `places` with the steps of `next`, and returns the calls of the first replica. */
+  async function deploy(next: string[], places = [0, 1, 2]) {
+    const stateMachine = anySql(...next);
+    for (const at of places) await group.restart(at, { stateMachine });
+    await group.advance("2s");
+    return stateMachine.on(group.replicas[0]);
+  }
+  return { db: await deploy(schema, []), deploy, group, warnings };
+}
+
+test("a new step runs once, when every member has it", async () => {
+  const { db, deploy } = await open(notesTable);
+  await db.write("INSERT INTO notes (text) VALUES ('a')");
+  const next = [
+    notesTable,
+    "ALTER TABLE notes ADD likes INT NOT NULL DEFAULT 0; UPDATE notes SET likes = likes + 1",
+  ];
+  const early = await deploy(next, [0, 1]);
+  await early.write("INSERT INTO notes (text) VALUES ('b')");
+  await expect(early.read("SELECT likes FROM notes")).rejects.toThrow(
+    "step 2 of the schema has not run yet",
+  );
+  await deploy(next, [2]);
+  expect(await early.read("SELECT likes FROM notes")).toEqual([{ likes: 1 }, { likes: 1 }]);
+  expect(await (await deploy(next)).read("SELECT likes FROM notes")).toEqual([
+    { likes: 1 },
+    { likes: 1 },
+  ]);
+});
+
+test("the rebuild of a table keeps the rows that refer to it, and foreign keys hold afterwards", async () => {
+  const { db, warnings } = await open(
+    `${notesTable}; CREATE TABLE tags (note REFERENCES notes ON DELETE CASCADE);
+     INSERT INTO notes VALUES (1, 'a'); INSERT INTO tags VALUES (1)`,
+    `CREATE TABLE next (id INTEGER PRIMARY KEY AUTOINCREMENT, text TEXT); INSERT INTO next SELECT * FROM notes;
+     DROP TABLE notes; ALTER TABLE next RENAME TO notes; CREATE INDEX by_text ON notes (lower(text))`,
+    `ALTER TABLE tags ADD name TEXT CHECK (name != ''); ALTER TABLE tags RENAME name TO label;
+     ALTER TABLE tags ALTER note SET NOT NULL; ALTER TABLE tags DROP label; DROP INDEX by_text`,
+  );
+  expect([await db.read("SELECT * FROM tags"), warnings]).toEqual([[{ note: 1 }], []]);
+  await expect(db.write("INSERT INTO tags VALUES (2)")).rejects.toThrow("FOREIGN KEY");
+  await expect(db.write("INSERT INTO notes VALUES (9223372036854775807, '')")).rejects.toThrow(
+    "a rowid must",
+  );
+});
+
+test("a step that fails changes nothing, says why, and may be edited", async () => {
+  const first = `${notesTable}; CREATE TABLE tags (note REFERENCES notes)`;
+  const { db, deploy, warnings } = await open(
+    first,
+    "CREATE TABLE more (a); INSERT INTO tags VALUES (7)",
+  );
+  const why = "a row of tags refers to no row of notes";
+  await expect(db.read("SELECT * FROM more")).rejects.toThrow(
+    `step 2 of the schema has failed: ${why}`,
+  );
+  expect(warnings).toContainEqual(
+    expect.stringContaining(`has failed, and has changed nothing: ${why}`),
+  );
+  await expect(db.write("INSERT INTO notes VALUES (9223372036854775807, '')")).rejects.toThrow(
+    "a rowid must",
+  );
+  const edited = await deploy([first, "CREATE TABLE more (a)"]);
+  expect(await edited.read("SELECT * FROM more")).toEqual([]);
+});
+
+test.for([
+  "COMMIT",
+  "PRAGMA journal_mode = OFF",
+  "CREATE TEMP TABLE more (a)",
+  "CREATE TABLE temp.more (a)",
+  "CREATE TABLE more (a DEFAULT (last_insert_rowid()))",
+  "CREATE TABLE quorate_more (a)",
+  "ALTER TABLE notes RENAME TO quorate_notes",
+  "DROP TABLE quorate_sessions",
+  "CREATE TRIGGER spy AFTER UPDATE ON quorate_state BEGIN SELECT 1; END",
+  "CREATE TABLE more (key REFERENCES quorate_sessions)",
+  "CREATE VIRTUAL TABLE more USING dbstat",
+  "INSERT INTO notes VALUES (9223372036854775807, '')",
+  "INSERT INTO notes VALUES (1, date('now'))",
+])("the step %s fails, and the group goes on", async (sql) => {
+  const { db, warnings } = await open(notesTable, sql);
+  expect(await db.write("INSERT INTO notes (text) VALUES ('a') RETURNING id")).toEqual([{ id: 1 }]);
+  expect(warnings).toContainEqual(expect.stringMatching(/^.*step 2 of the schema .* has failed/));
+});
+
+test.for([
+  ["CREATE TABLE a (b UNIQUE ON CONFLICT ROLLBACK)", "use ABORT"],
+  ["CREATE TRIGGER a BEFORE INSERT ON b BEGIN SELECT RAISE(ROLLBACK, ''); END", "use ABORT"],
+  ["CREATE TABLE a (b REFERENCES c DEFERRABLE INITIALLY DEFERRED)", "order the statements"],
+  ["CREATE TABLE a (b DEFAULT CURRENT_TIMESTAMP)", "pass the value as an argument"],
+] as const)("the step %s is refused by the definition", ([sql, remedy]) => {
+  expect(() => anySql(sql)).toThrow(remedy);
+});
+
+test("a replica does not start with an edit to a step that has run, unless only its line ends differ", async () => {
+  const { db, deploy } = await open(`${notesTable};\n`);
+  await db.write("INSERT INTO notes (text) VALUES ('a')");
+  expect(await (await deploy([`${notesTable};\r\n`])).read("SELECT id FROM notes")).toEqual([
+    { id: 1 },
+  ]);
+  await expect(deploy([notesTable.replace("ANY", "TEXT")], [0])).rejects.toThrow(
+    "this program has edited or lacks it",
+  );
+});
