@@ -29,7 +29,8 @@ export async function foundCopy(
   const isAwaited = catalog.state.restores.get(record.named.first)?.host === from;
   if (!isAwaited || copyOn(record, host)?.state !== "new") throw abandoned();
 
-  const members = encodeMembers(newMemberTable(record.founders.map((node) => [node, ""])));
+  const table = newMemberTable(record.founders.map((node) => [node, ""]));
+  const members = encodeMembers({ ...table, restoredIndex: index });
   const snapshot = { index, term, confState: confStateOf(record.founders) };
   const reading = new Scope(clock, signal);
   const chunks = streams.receive(from, request.stream, reading, pauseMsMax);

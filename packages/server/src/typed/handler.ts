@@ -17,7 +17,6 @@ import {
 } from "@quorate/client/internal";
 import { none } from "@quorate/core";
 import { type Warn, warnThrough } from "@quorate/node";
-import { innerOf } from "@quorate/runtime";
 import { errorAnswer, headersOf, jsonAnswer, type WholeAnswer } from "../http/answer.ts";
 import { serveBatch } from "../http/batch.ts";
 import { eventsHead } from "../http/event-stream.ts";
@@ -141,8 +140,9 @@ export class TypedHandler {
     }
     const call = decodeCall(nameIn(name), request.body);
     const admitted = await this.#calls.admit({ ...shared, call, group: groupIn(query), timeoutMs });
-    if (resource === typedPaths.session)
+    if (resource === typedPaths.session) {
       return jsonAnswer(200, await this.#calls.openSession(admitted));
+    }
     if (resource === typedPaths.query && admitted.kind === "command") {
       return jsonAnswer(200, { isCommand: true });
     }
@@ -150,11 +150,10 @@ export class TypedHandler {
     return { ...jsonAnswer(status, null), body: `${json}\n` };
   }
 
-  /** A host may have groups with a leader and without one. */
   #isReady(): boolean {
     const { source } = this.#served;
     if (typeof source === "function") return true;
-    if (!("propose" in source)) return innerOf(source).closeWasCalled?.() !== true;
+    if (!("propose" in source)) return source.inspector.isReady(false);
     const { state, leader } = source.status();
     return state === "running" && leader !== none;
   }
