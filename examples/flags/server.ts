@@ -16,12 +16,12 @@ const id = Number(values.id);
 const cluster = new Map(values.cluster.split(",").map((address, at) => [at + 1, address]));
 const replica = await startReplica({ id, cluster, dataDir: `data/${id}`, stateMachine: flags });
 
-const adminToken = process.env["ADMIN_TOKEN"];
+const adminToken = process.env["ADMIN_TOKEN"] ?? "";
 const handler = flags.handler(replica, {
   // Everybody may read the flags, and only an administrator may change them.
   access({ headers }: IncomingMessage, { kind }) {
     if (kind === "query") return "reader";
-    return Boolean(adminToken) && headers.authorization === `Bearer ${adminToken}` && "admin";
+    return adminToken !== "" && headers.authorization === `Bearer ${adminToken}` && "admin";
   },
   origins: values.origin,
 });

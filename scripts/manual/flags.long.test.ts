@@ -54,7 +54,7 @@ test("clients change and follow the flags while each member is killed, and then 
     Array.from(follower.stdout.matchAll(/"a":(.+)}/g), ([, percent]) => Number(percent) / step);
   for (const signal of ["SIGKILL", "SIGTERM"] as const) {
     for (const id of [1, 2, 3]) {
-      const { status } = await members.get(id)!.stop(signal);
+      const { status } = (await members.get(id)?.stop(signal)) ?? {};
       if (signal === "SIGTERM") expect(status).toBe(0);
       const goal = count + 50;
       await until(`the follower goes on without node ${id}`, () => (seen().at(-1) ?? 0) > goal);
@@ -71,8 +71,9 @@ test("clients change and follow the flags while each member is killed, and then 
 test("the client runs in a browser, on a page of a listed origin and of no other", async () => {
   const [port] = await freePorts(1);
   const pages = createServer(({ url = "/" }, response) => {
-    if (!url.endsWith(".js"))
+    if (!url.endsWith(".js")) {
       return void response.writeHead(200, { "content-type": "text/html" }).end();
+    }
     void readFile(join(root, "dist", url)).then((bytes) =>
       response.writeHead(200, { "content-type": "text/javascript" }).end(bytes),
     );

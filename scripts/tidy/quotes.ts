@@ -1,8 +1,9 @@
 import ts from "typescript";
 import { type Finding, isShipped, lineAt, parse, type SourceText, walk } from "./source.ts";
 
-/** The files whose quotation marks belong to a format: JSON, metrics, shells, entity tags and traces. */
+/** The files whose quotation marks belong to a format: JSON, SQL, metrics, shells, entity tags and traces. */
 const formats: ReadonlySet<string> = new Set([
+  "packages/app/src/sqlite/connection.ts",
   "packages/core/src/describe.ts",
   "packages/etcd/src/gateway/json.ts",
   "packages/etcd/src/gateway/metrics.ts",

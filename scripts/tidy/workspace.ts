@@ -30,9 +30,9 @@ export const packageRules: readonly PackageRule[] = [
     [...raft, "typed", "host", "forming", "store", "coordinate"],
     ["@opentelemetry/api", "bcryptjs", "croner"],
   ),
-  impure("client", [...raft, "store", "coordinate", "node"], []),
+  impure("client", [...raft, "typed", "store", "coordinate", "node"], []),
   impure("etcd", [...raft, "store", "node"]),
-  impure("server", [...raft, "host", "store", "coordinate", "node", "client"]),
+  impure("server", [...raft, "typed", "host", "store", "coordinate", "node", "client"]),
   impure(
     "app",
     [...raft, "typed", "host", "forming", "store", "coordinate", "node", "client", "server"],

@@ -55,7 +55,7 @@ test("what cannot be a group is refused before anything is created", async () =>
   await cluster.done(host.replica("first", { stateMachine, create: true }));
   const calls: [() => Promise<unknown>, string][] = [
     [() => host.replica("", words), "a name must have 1 to 255 bytes"],
-    [() => host.replica("a", undefined as never), "options must be an object"],
+    [() => host.replica("a", null as never), "options must be an object"],
     [
       () => host.replica("a", { stateMachine: {} as never, create: true }),
       "an object with apply and query",

@@ -11,7 +11,6 @@ export type SqlInput = SqlValue | boolean;
  */
 export interface SqlReader {
   /** Returns the first row, if there is one. */
-  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- only the caller knows its columns
   get<Row = Record<string, SqlValue>>(
     sql: TemplateStringsArray,
     ...values: SqlInput[]

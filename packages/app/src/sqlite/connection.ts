@@ -1,11 +1,12 @@
 import { constants, DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
-import { isError, messageOf, RaftError } from "@quorate/core";
+import { messageOf, RaftError, shown } from "@quorate/core";
 import { put } from "@quorate/typed";
 import { SqliteError, type SqlValue, type SqlWriter } from "./api.ts";
 import {
   type Author,
   checkedWordsOf,
   checkStatement,
+  errcodeOf,
   isAllowed,
   refusal,
   replaceDateFunctions,
@@ -41,11 +42,6 @@ interface Prepared {
 }
 
 type Row = Record<string, SqlValue>;
-
-/** SQLite's extended result code, if `error` has one. */
-export function errcodeOf(error: unknown): number | undefined {
-  return isError(error) && "errcode" in error ? Number(error.errcode) : undefined;
-}
 
 /** The connection to a replica's database, through which a program's SQL can do only what the rules allow. */
 export class Connection {
@@ -122,8 +118,9 @@ export class Connection {
     const others = `SELECT name, sql FROM sqlite_schema
       WHERE sql NOT NULL AND NOT (type = 'table' AND name IN ('quorate_state', 'quorate_sessions'))`;
     for (const { name, sql } of this.own(others).all()) {
-      if (/\bquorate_/i.test(String(sql)))
+      if (/\bquorate_/i.test(String(sql))) {
         throw refusal(`${String(name)} uses a name that begins with quorate_`);
+      }
       checkedWordsOf(String(sql));
     }
     const orphan = this.database
@@ -167,15 +164,20 @@ export class Connection {
       return work();
     } finally {
       this.#author = "own";
-      // oxlint-disable-next-line no-unsafe-finally -- a fault takes the place of any result, and of any error
-      if (this.#fault !== undefined) throw this.#fault;
+      // A fault takes the place of any result, and of any error.
+      this.#throwFault();
     }
+  }
+
+  #throwFault(): void {
+    if (this.#fault !== undefined) throw this.#fault;
   }
 
   #handleFor(author: "command" | "query"): SqlWriter {
     const run = (sql: TemplateStringsArray, values: readonly unknown[], rowsMax: number) => {
-      if (this.#author !== author)
+      if (this.#author !== author) {
         throw new TypeError("db can be used only until its function returns");
+      }
       return this.#guarded(() =>
         this.#execute(this.#prepare(author, sql, values.length), values.map(bound), rowsMax),
       );
@@ -234,7 +236,7 @@ export class Connection {
 
   /** Tells the errors of the SQL from the faults of this replica, after which nothing more runs. */
   #guarded<T>(work: () => T): T {
-    if (this.#fault !== undefined) throw this.#fault;
+    this.#throwFault();
     try {
       return work();
     } catch (error) {
@@ -242,7 +244,7 @@ export class Connection {
       const isCommon =
         errcode === undefined || errcode === wrongFtsCommand || commonCodes.has(errcode & 0xff);
       if (!isCommon || (this.#author !== "query" && !this.database.isTransaction)) {
-        const reason = `SQLite has failed in ${this.database.location()}: ${messageOf(error)}`;
+        const reason = `SQLite has failed in ${String(this.database.location())}: ${messageOf(error)}`;
         throw (this.#fault = new RaftError("storage_failed", reason, { cause: error }));
       }
       if (errcode === undefined || error instanceof SqliteError) throw error;
@@ -260,12 +262,7 @@ function bound(value: unknown): SQLInputValue {
   if (typeof value === "number" && !Number.isNaN(value)) return value;
   if (typeof value === "string" && value.isWellFormed()) return value;
   if (value === null || typeof value === "bigint" || value instanceof Uint8Array) return value;
-  const kind =
-    typeof value === "object"
-      ? "an object"
-      : typeof value === "string"
-        ? "half a character"
-        : String(value);
+  const kind = typeof value === "string" ? "a string with half a character" : shown(value);
   throw new TypeError(
     `a statement takes null, booleans, numbers, bigints, strings and Uint8Arrays: got ${kind}`,
   );

@@ -6,7 +6,8 @@ import { ignoreError, messageOf, RaftError } from "@quorate/core";
 import { isGone, NodeDisk, UnfakedClock } from "@quorate/node";
 import { allEnded, type PinnedState, Scope } from "@quorate/runtime";
 import { checkpoint } from "./checkpoints.ts";
-import { Connection, errcodeOf } from "./connection.ts";
+import { Connection } from "./connection.ts";
+import { errcodeOf } from "./rules.ts";
 
 /** A checkpoint begins when the `-wal` file has this many pages, and commands wait for one of this many at most. */
 const pageCounts = { due: 4000, few: 500 };
@@ -151,8 +152,9 @@ export class DatabaseFiles {
     this.#connection = this.#connect();
     old.database.close();
     // A pinned state may still have the file open, which Windows minds. The next start removes what is left.
-    for (const ending of ["", "-wal", "-shm"])
+    for (const ending of ["", "-wal", "-shm"]) {
       await rm(oldPath + ending, { force: true }).catch(ignoreError);
+    }
   }
 
   async close(): Promise<void> {
@@ -209,8 +211,9 @@ export class DatabaseFiles {
   async #removeOthers(): Promise<void> {
     for (const name of await readdir(this.#dir)) {
       const isOwn = /^(\d+\.sqlite|copy-\d+|incoming)(-wal|-shm|-journal)?$/.test(name);
-      if (isOwn && !name.startsWith(`${this.#number}.`))
+      if (isOwn && !name.startsWith(`${this.#number}.`)) {
         await rm(join(this.#dir, name), { force: true });
+      }
     }
   }
 

@@ -168,9 +168,9 @@ class SqliteMachine
     try {
       const results = entries.map((entry) => this.#applyOne(entry));
       for (const { key, value } of batch.sessionChanges(results)) {
-        if (value === undefined)
+        if (value === undefined) {
           connection.own("DELETE FROM quorate_sessions WHERE key = ?").run(key);
-        else connection.own(savingSession).run(key, value);
+        } else connection.own(savingSession).run(key, value);
       }
       const state = [BigInt(batch.index), BigInt(this.#digest), encodeData(this.registry.save())];
       connection
@@ -256,8 +256,9 @@ class SqliteMachine
       ),
     );
     // The text of an error may differ between versions, and a command that has thrown has changed nothing.
-    if (writes !== undefined)
+    if (writes !== undefined) {
       this.#digest = crc32c(bytes, crc32c(encodeData(writes), this.#digest));
+    }
     return bytes;
   }
 

@@ -83,8 +83,8 @@ export function replicatedSqlite<Commands, Queries = unknown>(
   }
   const platform = typedPlatform();
   const given = { ...options, errors: { SqliteError, ...options.errors }, initial: () => ({}) };
-  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the functions get the database as their state
   const common = definitionOf(
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the functions get the database as their state
     given as ReplicatedOptions<object, unknown, unknown>,
     platform.isDevelopment,
   );

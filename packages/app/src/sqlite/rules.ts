@@ -1,5 +1,6 @@
 // Which SQL may run. What is refused could end the transaction of a batch, or differ between replicas.
 import { constants, DatabaseSync, type SQLOutputValue, type StatementSync } from "node:sqlite";
+import { isError } from "@quorate/core";
 import { SqliteError } from "./api.ts";
 
 /** Whose statements a connection is running. Quorate's own may do anything. */
@@ -132,6 +133,11 @@ export function checkStatement(words: string, valueCount: number): void {
   );
 }
 
+/** SQLite's extended result code, if `error` has one. */
+export function errcodeOf(error: unknown): number | undefined {
+  return isError(error) && "errcode" in error ? Number(error.errcode) : undefined;
+}
+
 /** The error for SQL that Quorate refuses. */
 export function refusal(reason: string): SqliteError {
   return new SqliteError(reason, notAuthorized);
@@ -148,14 +154,15 @@ let dates:
  */
 export function replaceDateFunctions(database: DatabaseSync): void {
   const options = { deterministic: true, varargs: true, useBigIntArguments: true };
-  for (const name of dateFunctions)
+  for (const name of dateFunctions) {
     database.function(name, options, (...args) => dateOf(name, args));
+  }
 }
 
 function dateOf(name: string, args: SQLOutputValue[]): SQLOutputValue {
   const { database, statements } = (dates ??= {
     database: new DatabaseSync(":memory:", { readBigInts: true }),
-    statements: new Map(),
+    statements: new Map<string, StatementSync>(),
   });
   try {
     const statement = statements.getOrInsertComputed(`${name}_${args.length}`, (table) => {
@@ -167,7 +174,9 @@ function dateOf(name: string, args: SQLOutputValue[]): SQLOutputValue {
       );
     });
     return statement.all(...args)[0]?.["result"] ?? null;
-  } catch {
+  } catch (error) {
+    // A lack of memory is no result of the function.
+    if (errcodeOf(error) !== 1) throw error;
     throw refusal(
       `${name}() must get a time, and depend on neither the clock nor the time zone: pass the time as an argument`,
     );

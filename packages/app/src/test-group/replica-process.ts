@@ -106,15 +106,21 @@ export class ReplicaProcess extends TestProcess {
         const method: unknown = Reflect.get(owner, name);
         if (typeof method !== "function") continue;
         Reflect.set(owner, name, (...given: unknown[]): unknown => {
-          if (name === "apply" && this.hasCrashed)
+          if (name === "apply" && this.hasCrashed) {
             throw new RaftError("stopped", "the process has crashed");
+          }
           const result: unknown = Reflect.apply(method, owner, given);
           const later = ["chunks", "release", Symbol.asyncIterator, "next"];
-          if (name === "chunks" || (name === Symbol.asyncIterator && result !== owner))
+          if (name === "chunks" || (name === Symbol.asyncIterator && result !== owner)) {
             follow(result, later);
+          }
           if (!isPromiseLike(result)) return result;
           this.#machinePlan.holdTime(this, result);
-          return name === "pin" ? result.then((pinned) => (follow(pinned, later), pinned)) : result;
+          if (name !== "pin") return result;
+          return result.then((pinned) => {
+            follow(pinned, later);
+            return pinned;
+          });
         });
       }
     };

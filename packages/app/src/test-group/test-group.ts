@@ -1,8 +1,8 @@
 import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { announceDefault, type Store } from "@quorate/coordinate";
 import { at, ignoreError, RaftError } from "@quorate/core";
+import { temporaryDirectory } from "@quorate/node";
 import { allEnded, isSingle, refuse } from "@quorate/runtime";
 import { shared } from "../shared.ts";
 import type { ReplicaTestGroup, TestGroup, TestMachine } from "./api.ts";
@@ -96,7 +96,10 @@ async function withReplicas(
       new ReplicaProcess(plan, {
         stateMachine: versions.get(plan.instance) ?? first,
         directory: async () =>
-          join(await (root ??= mkdtemp(join(tmpdir(), "quorate-"))), `${plan.instance}`),
+          join(
+            await (root ??= mkdtemp(join(temporaryDirectory() ?? ".", "quorate-"))),
+            `${plan.instance}`,
+          ),
         attend: (process, call) => group.callers.attend(process, call),
         holdTime: (process, work) => group.holdTime(process, "a call of the state machine", work),
       }),
@@ -105,13 +108,14 @@ async function withReplicas(
     },
     async onClosed(processes) {
       await allEnded(processes.map((process) => process.close()));
-      if (root !== undefined)
+      if (root !== undefined) {
         await rm(await root, { recursive: true, force: true }).catch(ignoreError);
+      }
     },
   });
   await group.open();
   const controls = group.controls();
-  const { restart } = controls;
+  const restart = controls.restart.bind(controls);
   return Object.assign(controls, {
     replicas: Object.freeze([...replicas]),
     async restart(instance: number, given?: typeof options) {

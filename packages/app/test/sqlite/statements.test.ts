@@ -174,11 +174,11 @@ test("full-text search works, and a wrong command to its table stops no replica"
 });
 
 test("wrong uses of the handle say what to do", async () => {
-  let kept: SqlWriter | undefined;
+  const kept: SqlWriter[] = [];
   const definition = replicatedSqlite({
     schema: [notesTable],
     commands: {
-      keep: (db) => void (kept = db),
+      keep: (db) => void kept.push(db),
       withText: (db) => db.run("DELETE FROM notes" as never),
       stamp: (db) => db.run`INSERT INTO notes (text) VALUES (${Date.now()})`,
       add: (db) =>
@@ -189,7 +189,9 @@ test("wrong uses of the handle say what to do", async () => {
   await using group = await testGroup({ stateMachine: definition });
   const db = definition.on(group.replicas[0]);
   await db.keep();
-  expect(() => kept!.run`DELETE FROM notes`).toThrow("only until its function returns");
+  expect(() => kept.map((each) => each.run`DELETE FROM notes`)).toThrow(
+    "only until its function returns",
+  );
   await expect(db.withText()).rejects.toThrow("as a tagged template");
   await expect(db.stamp()).rejects.toThrow("Date.now");
   expect([await db.add(), await db.count()]).toEqual([{ id: 1 }, { count: 2 }]);

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import { openSession, proposeOnce, whileLeader } from "@quorate/node";
 import { exactlyOnce, type Replica } from "@quorate/runtime";
+import { at } from "@quorate/core";
 import { expect, test } from "vitest";
 import { testGroup } from "../../src/test-group/test-group.ts";
 import { fileCounter } from "../typed/file-counter.ts";
@@ -15,8 +16,8 @@ test("typed state goes on through the crash of its leader, which comes back with
   await using group = await testGroup({ stateMachine: stock, onError() {} });
   const leader = leaderOf(group);
   const [own, other] = [
-    stock.on(group.replicas[leader]!),
-    stock.on(group.replicas[(leader + 1) % 3]!),
+    stock.on(at(group.replicas, leader)),
+    stock.on(at(group.replicas, (leader + 1) % 3)),
   ];
   await own.take("apple", 1);
   await group.crash(leader);
@@ -29,7 +30,7 @@ test("typed state goes on through the crash of its leader, which comes back with
 test("a write at a leader that is cut off has an unknown outcome, although it is rehearsed", async () => {
   await using group = await testGroup({ stateMachine: stock, onError() {} });
   const leader = leaderOf(group);
-  const shop = stock.on(group.replicas[leader]!);
+  const shop = stock.on(at(group.replicas, leader));
   await shop.take("apple", 1);
   await group.cutOff(leader);
   const startMs = group.now;
@@ -66,7 +67,7 @@ test("sessions, keys and whileLeader of a state machine over bytes use the group
   const terms: number[] = [];
   for (const replica of group.replicas) whileLeader(replica, ({ term }) => terms.push(term));
   const leader = leaderOf(group);
-  const follower = group.replicas[(leader + 1) % 3]!;
+  const follower = at(group.replicas, (leader + 1) % 3);
   const session = await openSession(follower);
   await group.crash(leader);
   await session.propose("");

@@ -21,9 +21,9 @@ test("no file and no descriptor of a tenant is left after 1,000 creations and re
     hosts.set(id, processes.fork([new URL("churn-child.ts", import.meta.url), options]));
     await hosts.get(id)?.nextMessage();
   }
-  const ask = (id: number, names: string[]): Promise<unknown> => {
+  const ask = async (id: number, names: string[]): Promise<unknown> => {
     hosts.get(id)?.send(names);
-    return hosts.get(id)!.nextMessage();
+    return hosts.get(id)?.nextMessage();
   };
   await Promise.all([1, 2, 3].map(start));
   for (let round = 0; round < 10; round++) {

@@ -7,6 +7,7 @@ import { backUpGroup, freePorts, restoreGroup } from "@quorate/node";
 import { encodeData } from "@quorate/typed";
 import express from "express";
 import { fastify } from "fastify";
+import { at } from "@quorate/core";
 import { expect, onTestFinished, test } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import { connect } from "../../../client/src/connect.ts";
@@ -23,7 +24,7 @@ const byToken = ({ headers }: IncomingMessage) => headers.authorization?.replace
 async function listen(listener: RequestListener): Promise<string> {
   const server = createServer(listener);
   await once(server.listen(0, "127.0.0.1"), "listening");
-  onTestFinished(() => (server.close(), server.closeAllConnections()));
+  onTestFinished(() => server.close().closeAllConnections());
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}/stock`;
 }
 
@@ -52,6 +53,8 @@ async function served(options: Partial<Options> = {}) {
   }
   return { group, urls, clientOf, post };
 }
+
+const huge = { n: 10n ** 5000n };
 
 test("a client has the commands, queries, values and errors of on", async () => {
   const shop = (await served()).clientOf();
@@ -107,8 +110,9 @@ test("idempotency keys and sessions belong to an identity", async () => {
       code: "session_expired",
     });
   }
-  for (const _ of [1, 2])
+  for (const _ of [1, 2]) {
     expect(await post("/v1/call/take", args, headers)).toEqual({ status: 200, result: 997 });
+  }
 });
 
 test("access sees what the function would get, and a refusal leaves the log as it was", async () => {
@@ -125,8 +129,9 @@ test("access sees what the function would get, and a refusal leaves the log as i
   await expect(clientOf().take("APPLE", 1)).rejects.toMatchObject({ code: "permission_denied" });
   expect(seen).toEqual([{ kind: "command", name: "take", args: ["apple", 1], group: "" }]);
   expect(await clientOf().left("apple")).toBe(1000);
-  for (const token of ["bug", "true"])
+  for (const token of ["bug", "true"]) {
     await expect(clientOf(token).left("a")).rejects.toThrow("see its log");
+  }
   expect(errors).toEqual([
     "a secret of the server",
     expect.stringContaining("must return the identity"),
@@ -167,13 +172,14 @@ test("JSON works without a client, and bad input gets a clear error", async () =
     ["invalid_argument", { data: "AA==" }],
     ["invalid_argument", { arguments: [] }],
     ["too_large", dataOf(cycle)],
-    ["too_large", dataOf(Array.from({ length: 1000 }).fill({ n: 10n ** 5000n }))],
+    ["too_large", dataOf(Array.from({ length: 1000 }, () => huge))],
     ["too_large", dataOf(doubled)],
     ["too_large", `{"args":${"[".repeat(50_000)}${"]".repeat(50_000)}}`],
     ["too_large", { args: ["x".repeat(1 << 20)] }],
   ] as const;
-  for (const [code, body] of bodies)
+  for (const [code, body] of bodies) {
     expect(await post("/v1/call/note", body)).toMatchObject({ code });
+  }
   expect(await post("/v1/call/note", {}, { "content-type": "text/plain" })).toMatchObject({
     status: 415,
   });
@@ -185,7 +191,7 @@ test("a browser may call from the handler's own origin, and from those that are 
   const { post, urls } = await served({ origins: ["https://shop.example"] });
   const from = async (origin: string) =>
     (await post("/v1/call/left", { args: ["a"] }, { origin }))["status"];
-  const own = new URL(urls[0]!).origin;
+  const own = new URL(at(urls, 0)).origin;
   expect(
     await Promise.all([own, "https://shop.example", "https://other.example", "null"].map(from)),
   ).toEqual([200, 200, 403, 403]);
@@ -194,9 +200,9 @@ test("a browser may call from the handler's own origin, and from those that are 
     { access: byToken, origins: ["*"] },
     { access: byToken, origin: [] },
   ]) {
-    expect(() => stock.handler(() => Promise.reject(new Error()), options as Options)).toThrow(
-      "invalid_options",
-    );
+    expect(() =>
+      stock.handler(() => Promise.reject(new Error("unused")), options as Options),
+    ).toThrow("invalid_options");
   }
 });
 
@@ -206,10 +212,10 @@ test("live queries share a stream, end one by one, and go on when their server h
     access: (_, call) => !(call.name === "left" && call.args[0] === "secret") && "ann",
   });
   const shop = clientOf("ann", {
-    fetch: (url, init) => (
-      (url as string).endsWith("/v1/watch") && streams.push(url as string),
-      fetch(url, init)
-    ),
+    fetch(url, init) {
+      if ((url as string).endsWith("/v1/watch")) streams.push(url as string);
+      return fetch(url, init);
+    },
   });
   const stop = new AbortController();
   const live = shop.watch({ signal: stop.signal });
@@ -226,7 +232,7 @@ test("live queries share a stream, end one by one, and go on when their server h
 
   const serving = urls.findIndex((url) => streams[0]?.startsWith(url));
   await group.cutOff(serving);
-  await stock.on(group.replicas[(serving + 1) % 3]!).take("apple", 1);
+  await stock.on(at(group.replicas, (serving + 1) % 3)).take("apple", 1);
   await group.advance("10s");
   expect(await next(left)).toBe(998);
   const end = next(left);
@@ -281,8 +287,9 @@ longTest("a host serves its groups that have this definition, and no others", as
   const handler = stock.handler(host, { access: (_, { group }) => group !== "private" && "ann" });
   const url = await listen((...both) => void handler(...both));
   const shopOf = (group: string) => connect<typeof stock>(url, { group, timeoutMs: 60_000 });
-  for (const name of ["Café +&", "b", "other", "private"])
+  for (const name of ["Café +&", "b", "other", "private"]) {
     await host.replica(name, { create: true });
+  }
   expect([await shopOf("Café +&").take("apple", 1), await shopOf("b").left("apple")]).toEqual([
     999, 1000,
   ]);

@@ -1,3 +1,4 @@
+import { at } from "@quorate/core";
 import { expect, test } from "vitest";
 import { testGroup } from "../../src/test-group/test-group.ts";
 import { next, OutOfStock, runs, stock } from "./stock.ts";
@@ -50,7 +51,7 @@ test("equal queries run once for each change, and not at all without one or with
 test("a live query outlasts a cut and a new leader, and reaches the latest answer", async () => {
   await using group = await testGroup({ stateMachine: stock, onError() {} });
   const leader = group.replicas.findIndex((replica) => replica.status().role === "leader");
-  const [own, other] = [group.replicas[leader]!, group.replicas[(leader + 1) % 3]!];
+  const [own, other] = [at(group.replicas, leader), at(group.replicas, (leader + 1) % 3)];
   await using answers = stock.watch(own).left("apple");
   await next(answers);
   const changed = next(answers);

@@ -10,7 +10,10 @@ export class OutOfStock extends Error {
   }
 }
 
-type State = { items: Map<string, number>; note: unknown };
+interface State {
+  items: Map<string, number>;
+  note: unknown;
+}
 
 /** How often the query `left` has run, in any replica. */
 export const runs = { left: 0 };
@@ -31,7 +34,10 @@ const commands = {
 const options = {
   initial: (): State => ({ items: new Map([["apple", 1000]]), note: undefined }),
   queries: {
-    left: (state: State, item: string) => (runs.left++, state.items.get(item) ?? 0),
+    left(state: State, item: string) {
+      runs.left += 1;
+      return state.items.get(item) ?? 0;
+    },
     plenty(state: State, item: string) {
       if ((state.items.get(item) ?? 0) < 1000) throw new OutOfStock(0);
       return true;

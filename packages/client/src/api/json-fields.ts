@@ -1,4 +1,4 @@
-import { shown } from "@quorate/core";
+import { ignoreError, shown } from "@quorate/core";
 import type { ByteString } from "@quorate/store";
 import {
   anyObject,
@@ -141,7 +141,8 @@ export class JsonFields {
 function textOf(bytes: Uint8Array): string {
   try {
     return strictDecoder.decode(bytes);
-  } catch {
+  } catch (error) {
+    ignoreError(error);
     return refuse("the body is not JSON");
   }
 }

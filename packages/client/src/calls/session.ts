@@ -4,7 +4,7 @@ import { ApiError } from "../api/error.ts";
 import { sealHeader, sessionHeader } from "../api/idempotency.ts";
 import { decodeSession } from "./decode.ts";
 import type { Reply } from "./transport.ts";
-import { type AttemptOptions, type ClientRequest } from "./request.ts";
+import type { AttemptOptions, ClientRequest } from "./request.ts";
 import { withTimeLeft } from "./scope.ts";
 
 /**

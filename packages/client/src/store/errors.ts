@@ -5,8 +5,9 @@ import { raftErrorOf } from "../api/raft-error.ts";
 
 /** Like `raftErrorOf`, with the error that only a store has. */
 export function storeErrorOf(cause: unknown): unknown {
-  if (!(cause instanceof ApiError) || cause.compactedRevision === undefined)
+  if (!(cause instanceof ApiError) || cause.compactedRevision === undefined) {
     return raftErrorOf(cause);
+  }
   return new CompactedError(cause.compactedRevision, cause.wasRestored, cause.message);
 }
 

@@ -136,8 +136,9 @@ class TypedClient {
   readonly #commands = new Set<string>();
 
   constructor(endpoints: readonly string[], options: ConnectOptions) {
-    if (!Array.isArray(endpoints) || endpoints.length === 0)
+    if (!Array.isArray(endpoints) || endpoints.length === 0) {
       refuse("endpoints must be a list of URLs");
+    }
     const { token, group, timeoutMs = defaultCallTimeoutMs, fetch: send = fetch } = options;
     if (token !== undefined && !(typeof token === "string" && /^[\x21-\x7e]+$/.test(token))) {
       refuse("token must consist of visible ASCII characters");
@@ -213,8 +214,9 @@ class TypedClient {
       );
       if (answer !== undefined) return answer;
       this.#commands.add(name);
-      if (scope.isOverdue())
+      if (scope.isOverdue()) {
         throw new ApiError("unavailable", "no time was left to send the command");
+      }
     }
     const reply = await this.#requests.write(
       { ...request, path: typedPaths.call + target },

@@ -11,8 +11,8 @@ const unsentCodes: readonly unknown[] = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN
  * `origin`, so this one's includes the path. Throws `invalid_options`.
  */
 export function parseHandlerUrl(text: string): URL {
-  const page: { readonly href?: string } | undefined = Reflect.get(globalThis, "location");
-  const url = typeof text === "string" ? URL.parse(text, page?.href) : null;
+  const page: { readonly location?: { readonly href: string } } & object = globalThis;
+  const url = typeof text === "string" ? URL.parse(text, page.location?.href) : null;
   const isHttp = url?.protocol === "http:" || url?.protocol === "https:";
   if (!isHttp || url.href !== url.origin + url.pathname) {
     const rule =

@@ -74,6 +74,7 @@ export class RemoteWatches {
           scope = networkScope(options.signal);
           yield (last = latest);
         } else if (failure === undefined) await this.#untilNews(reader, scope);
+        // oxlint-disable-next-line typescript/only-throw-error -- it is thrown as it was caught
         else throw failure;
       }
     } catch (error) {

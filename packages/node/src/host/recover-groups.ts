@@ -187,7 +187,8 @@ async function saveBestOf(copies: readonly string[], task: Task): Promise<boolea
       await rm(into, { recursive: true, force: true });
     }
   }
-  throw failures[0] ?? new RaftError("log_lost", "these hosts have no copy of it");
+  if (failures.length > 0) throw failures[0];
+  throw new RaftError("log_lost", "these hosts have no copy of it");
 }
 
 async function save(dataDir: string, task: Task): Promise<void> {

@@ -139,8 +139,9 @@ export class RemoteCalls {
   async #identityOf(request: unknown, call: UntypedCall): Promise<string> {
     try {
       const identity: unknown = await this.#served.options.access(request, call);
-      if (typeof identity === "string" && identity !== "" && identity.isWellFormed())
+      if (typeof identity === "string" && identity !== "" && identity.isWellFormed()) {
         return identity;
+      }
       if (identity) {
         const rule = "access must return the identity of the caller as a string, or undefined";
         throw new RaftError("invalid_options", `${rule}: got ${shown(identity)}`);
@@ -161,8 +162,9 @@ export class RemoteCalls {
       if (group === "") return source;
       throw new ApiError("invalid_argument", "this handler serves one replica, so name no group");
     }
-    if (group === "")
+    if (group === "") {
       throw new ApiError("invalid_argument", "this handler serves a host, so name a group");
+    }
     const replica = await source.replica(group, scope.left);
     // The functions of another definition would get arguments that their own schemas have not seen.
     if (innerOf(replica).givenMachine === replicated) return replica;

@@ -88,8 +88,9 @@ export function checkHandler(source: HandlerSource, options: HandlerOptions<neve
     );
   }
   const unknown = Object.keys(options).find((name) => !optionNames.includes(name));
-  if (unknown !== undefined)
+  if (unknown !== undefined) {
     refuse(`unknown option ${shown(unknown)}: there are ${optionNames.join(", ")}`);
+  }
   const { origins = [], allowsMigrations = false } = options;
   checkFlag("allowsMigrations", allowsMigrations);
   if (!Array.isArray(origins)) refuse(`origins must be a list: got ${shown(origins)}`);

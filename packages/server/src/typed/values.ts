@@ -18,8 +18,9 @@ export function decodeArguments({ args: sent }: SentCall): readonly unknown[] {
   let bytesLeft = sent instanceof Uint8Array ? 4096 + growthMax * sent.length : Infinity;
   const visit = (value: unknown, depth: number): void => {
     bytesLeft -= 1 + lengthOf(value);
-    if (bytesLeft < 0)
+    if (bytesLeft < 0) {
       throw new ApiError("too_large", "the arguments repeat their objects too often");
+    }
     if (!isObject(value)) return;
     if (depth > depthMax) {
       throw new ApiError("too_large", `the arguments are nested more than ${depthMax} levels deep`);
@@ -45,8 +46,9 @@ function decoded(bytes: Uint8Array): unknown {
 
 /** The result in `bytes`, in the form in which `call` was sent: the status of an answer, and its body. */
 export function resultFor(call: SentCall, bytes: Uint8Array): { status: number; json: string } {
-  if (call.args instanceof Uint8Array)
-    return { status: 200, json: `{"data":"${bytes.toBase64()}"}` };
+  if (call.args instanceof Uint8Array) {
+    return { status: 200, json: JSON.stringify({ data: bytes.toBase64() }) };
+  }
   const { isThrown, value } = decodeTypedResult(bytes, new Map());
   if (!isThrown) return { status: 200, json: jsonOf({ result: value ?? null }) };
   const thrown = isError(value)
@@ -58,7 +60,7 @@ export function resultFor(call: SentCall, bytes: Uint8Array): { status: number; 
 /** Throws `TypeError` for a value that contains itself. */
 function jsonOf(body: object): string {
   return JSON.stringify(body, (_, value: unknown) => {
-    if (value instanceof Map || value instanceof Set) return [...value];
+    if (value instanceof Map || value instanceof Set) return Array.from<unknown>(value);
     if (value instanceof Uint8Array) return value.toBase64();
     return typeof value === "bigint" ? String(value) : value;
   });

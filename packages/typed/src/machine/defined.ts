@@ -185,8 +185,9 @@ export abstract class DefinedMachine {
     const { registry } = this;
     if (isForSecret === true) return registry.secret;
     if (isForFormat === true) return registry.format;
-    if (isForSteps === true)
+    if (isForSteps === true) {
       return this.definition.steps.filter(({ name }) => registry.migrations.has(name)).length;
+    }
     onFormat?.(() => registry.format);
     return this.newFields();
   }

@@ -32,8 +32,9 @@ export class StepRunner {
 
   /** What the call of `scope` must wait for, if anything. Rejects only with "not-applied". */
   before(scope: Scope): Promise<void> | undefined {
-    if ((this.#doneCount ?? 0) >= this.#steps.length || this.#clock.now() < this.#retryAtMs)
+    if ((this.#doneCount ?? 0) >= this.#steps.length || this.#clock.now() < this.#retryAtMs) {
       return undefined;
+    }
     this.#running ??= this.#run().finally(() => (this.#running = undefined));
     return scope.wait("the schema: is a majority of the group running?", this.#running);
   }

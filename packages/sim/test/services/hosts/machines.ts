@@ -98,8 +98,9 @@ export class Machines {
       if (life.isAlive && this.#slots.get(key)?.last !== made) {
         this.#blame(`calls ${method} of group ${group}, although ${key} has a later state machine`);
       }
-      if (life.isAlive && made.disposal !== "none")
+      if (life.isAlive && made.disposal !== "none") {
         this.#blame(`calls ${method} of ${key} after its disposal`);
+      }
       made.callCount += 1;
       return () => (made.callCount -= 1);
     });

@@ -44,8 +44,9 @@ export async function runHosts(
   const { troubles } = cluster;
   const operator = new HostOperator(cluster);
   const nemesis = new HostsNemesis(cluster, operator);
-  if (isWatched)
+  if (isWatched) {
     for (const { machines } of cluster.computers) machines.lifeCycleUs = draw.below(200_000);
+  }
   let groups = plan.beginsCalm ? await demandRecovery(cluster) : [];
   for (const episode of plan.episodes) {
     if (groups.length > 0) await cluster.pass(episode.idleTimeouts * cluster.electionMs);

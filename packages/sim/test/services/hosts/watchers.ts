@@ -98,8 +98,9 @@ export class Watchers {
       }
     } catch (error) {
       const mayFail = watcher.latest === undefined && isTransient(error);
-      if (!mayFail && !hasCode(error, "closed") && !hasCode(error, "removed"))
+      if (!mayFail && !hasCode(error, "closed") && !hasCode(error, "removed")) {
         blame(`throws ${String(error)}`);
+      }
     }
     watcher.hasEnded = true;
   }
