@@ -133,10 +133,15 @@ export function formatPeers(figures: readonly Figure[]): string {
       rangeOf(figure.spread),
       `${short(peer.value)} ${figure.unit}`,
       rangeOf(peer.spread),
+      peer.ratioMin === undefined ? "" : `≥ ${peer.ratioMin}×`,
     ]),
   );
   const head = ["ratio", "", "to", "setting", "Quorate, median", "range", "peer, median", "range"];
-  return formatTable(head, rows);
+  const hasTargets = rows.some((row) => row.at(-1) !== "");
+  return formatTable(
+    hasTargets ? [...head, "target"] : head,
+    hasTargets ? rows : rows.map((row) => row.slice(0, -1)),
+  );
 }
 
 /** The lowest and the highest of the rounds, as a cell of a table. */

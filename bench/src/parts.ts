@@ -18,7 +18,11 @@ import { log } from "./progress.ts";
 import { measureRedis, redisRows } from "./redis/measure-redis.ts";
 import type { Build } from "./redis/systems.ts";
 import { measureEngine } from "./releases/engine.ts";
+import { measureSqlite } from "./sqlite/measure-sqlite.ts";
 import { measureThread } from "./thread/measure-thread.ts";
+import { measureConnect } from "./typed/measure-connect.ts";
+import { measureLive } from "./typed/measure-live.ts";
+import { paceOf } from "./typed/turns.ts";
 import { measureTypedState } from "./typed-state.ts";
 import { type Effort, measureWhole } from "./whole-figures.ts";
 
@@ -171,5 +175,20 @@ export const parts: Readonly<Record<string, Part>> = {
   typed: {
     about: "commands and snapshots of typed state with 1,000,000 keys",
     measure: (_, { isQuick }) => measureTypedState(isQuick ? 10_000 : 1_000_000),
+  },
+  connect: {
+    about: "the client of typed state, beside the store's client",
+    takes: ["seconds"],
+    measure: (dir, { isQuick, seconds }) => measureConnect(dir, paceOf(isQuick, seconds)),
+  },
+  live: {
+    about: "writes to typed state with and without 1,000 watchers",
+    takes: ["seconds"],
+    measure: (dir, { isQuick, seconds }) => measureLive(dir, paceOf(isQuick, seconds)),
+  },
+  sqlite: {
+    about: "typed state in SQLite, beside dqlite and one SQLite without replicas",
+    takes: ["seconds"],
+    measure: (dir, { isQuick, seconds }) => measureSqlite(dir, paceOf(isQuick, seconds)),
   },
 };
