@@ -9,7 +9,7 @@ import { node24 } from "../platforms/runtimes.ts";
 import { root } from "../tree.ts";
 import { commandToGet, newestNpm, type Npm, npm11, typeCommands } from "./npm.ts";
 
-const tutorial = "docs/start/tutorial.md";
+const otherWays = "docs/internals/installing.md";
 const installer = `node "${join(root, "scripts/install.ts")}"`;
 
 /** npm warns of the script `prepare` of a git URL, of a folder, and of what `npm pack` has made. */
@@ -107,7 +107,7 @@ async function tryFromGitUrl(npm: Npm, repository: string, application: string):
 /** Applications depend on a clone of `repository`, and get its new code when they install after an update. */
 async function tryFromFolder(npm: Npm, repository: string, parent: string): Promise<void> {
   const link = "(cd vendor/quorate; npm link); npm link quorate";
-  const approve = npm.major < 12 ? "" : commandsIn(tutorial, "install-scripts approve");
+  const approve = npm.major < 12 ? "" : commandsIn(otherWays, "install-scripts approve");
   const ways = [
     { first: `npm install ./vendor/quorate; ${approve}`, again: "npm ci" },
     { first: "echo install-links=true > .npmrc; npm install ./vendor/quorate", again: "npm ci" },
@@ -191,7 +191,7 @@ async function smallRepositoryIn(parent: string): Promise<string> {
 }
 
 function commandsForGitUrl(repository: string, part: string): string {
-  return commandsIn(tutorial, part).replaceAll("/PATH/TO/quorate", () => repository);
+  return commandsIn(otherWays, part).replaceAll("/PATH/TO/quorate", () => repository);
 }
 
 /** The first block of shell commands in the page at `path` that contains `part`. */

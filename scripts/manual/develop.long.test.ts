@@ -1,4 +1,4 @@
-// What the tutorial says about breakpoints.
+// What docs/guides/frameworks.md says about breakpoints.
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

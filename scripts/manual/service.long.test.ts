@@ -1,12 +1,46 @@
-// Runs both ticket services of docs/guides/embed.md as three processes.
+// Serves the ticket program of docs/guides/embed.md from three processes, also with typed state in place of bytes.
 import { assert, expect, test } from "vitest";
 import { until } from "../../packages/node/test/until.ts";
-import { filesBeside } from "../examples.ts";
 import { fetchFresh } from "../processes/fetch.ts";
 import type { Subprocess } from "../processes/group.ts";
 import { testProcesses } from "../processes/of-test.ts";
 import { blocksOf } from "./blocks.ts";
 import { emptyProject, inProject, saveFiles } from "./project.ts";
+
+/** The HTTP server around both programs. A client repeats a request that gets 503. */
+const http = `
+import { createServer } from "node:http";
+import { RaftError } from "quorate";
+
+export function serve(sell: (key: string, buyer: string) => Promise<string>, close: () => Promise<void>) {
+  const server = createServer(async ({ method, headers, url = "" }, response) => {
+    if (method !== "POST") return response.writeHead(405).end();
+    try {
+      return response.end(await sell(String(headers["idempotency-key"] ?? ""), url.slice(1)));
+    } catch (error) {
+      const finalCodes = ["invalid_argument", "idempotency_conflict", "session_expired"];
+      const isRefused = !(error instanceof RaftError) || finalCodes.includes(error.code);
+      return response.writeHead(isRefused ? 400 : 503).end(String(error));
+    }
+  });
+  server.listen(Number(process.argv[2] ?? 0), "127.0.0.1", () => console.log(server.address()));
+  for (const signal of ["SIGTERM", "SIGINT"]) process.once(signal, () => server.close(close));
+}
+`;
+
+/** The same service with typed state, which takes the key as the guide on typed state says. */
+const typedService = `
+import { replicated, startReplica } from "quorate";
+import { serve } from "./http.ts";
+
+const tickets = replicated({
+  initial: () => ({ sold: 0 }),
+  commands: { sell: (state, buyer: string) => \`ticket \${++state.sold} for \${buyer}\` },
+});
+const replica = await startReplica({ discover: "local", dataDir: "data/typed", stateMachine: tickets });
+
+serve((idempotencyKey, buyer) => tickets.on(replica, { idempotencyKey }).sell(buyer), () => replica.close());
+`;
 
 /** Lets the test ask a process for a snapshot, and whether it leads three voters. */
 const controls = `
@@ -54,10 +88,13 @@ function starterOf(name: string): (count: number) => Promise<Subprocess[]> {
   const processes = testProcesses();
   const folder = emptyProject(processes);
   const blocks = blocksOf("docs/guides/embed.md");
-  const block = blocks.find(({ code }) => code.includes(`${name}(`));
-  if (block === undefined) throw new Error(`no program calls ${name}`);
-  saveFiles(filesBeside(block, blocks), folder);
-  saveFiles(new Map([["main.ts", { code: block.code + controls }]]), folder);
+  const block = blocks.find(({ code }) => code.includes("proposeOnce("));
+  if (block === undefined) throw new Error("no program calls proposeOnce");
+  const [beforeCalls] = block.code.split("console.log(");
+  const served = `import { serve } from "./http.ts";\n${beforeCalls}serve(sell, () => replica.close());`;
+  const code = name === "replicated" ? typedService : served;
+  saveFiles(new Map([["http.ts", { code: http }]]), folder);
+  saveFiles(new Map([["main.ts", { code: code + controls }]]), folder);
   return async (count) => {
     const members = Array.from({ length: count }, () =>
       processes.node(["main.ts"], { ipc: true, ...inProject(folder) }),

@@ -15,9 +15,9 @@ interface Entry {
   readonly cells: readonly string[];
 }
 
-function entriesOf(part: string): readonly Entry[] {
+function entriesOf(part: string, page = "docs/reference/codes.md"): readonly Entry[] {
   const link = /^\[`(\w+)`\]\(\.\.\/guides\/troubleshooting\.md#([\w-]+)\)$/;
-  return rowsIn(under(textOf("docs/reference/codes.md"), part)).map(([first = "", ...cells]) => {
+  return rowsIn(under(textOf(page), part)).map(([first = "", ...cells]) => {
     const [, code = first, anchor = ""] = link.exec(first) ?? [];
     return { code, anchor, cells };
   });
@@ -49,12 +49,21 @@ test("the reference has every finding once, in the order of the code, with a sev
   }
 });
 
-test.for(["Errors", "Findings"])("%s: each is explained, and leads to a symptom", (part) => {
-  for (const { code, anchor, cells } of entriesOf(part)) {
-    expect(cells.at(-1), code).toMatch(/^.{60,}\.$/);
-    expect(symptoms, code).toContainEqual(expect.objectContaining({ anchor }));
-  }
+const meanings = ["What each finding means", "docs/internals/findings.md"] as const;
+
+test("the internals have the meaning of every finding, and of no other", () => {
+  expect(entriesOf(...meanings).map(({ code }) => code)).toEqual([...findingCodes]);
 });
+
+test.for([["Errors", "docs/reference/codes.md"], meanings])(
+  "%s: each is explained, and leads to a symptom",
+  ([part, page]) => {
+    for (const { code, anchor, cells } of entriesOf(part, page)) {
+      expect(cells.at(-1), code).toMatch(/^.{60,}\.$/);
+      expect(symptoms, code).toContainEqual(expect.objectContaining({ anchor }));
+    }
+  },
+);
 
 test("the reference leads from a finding to the same symptom as its printed warning does", () => {
   const linked = entriesOf("Findings").map(({ anchor }) => anchor);

@@ -9,7 +9,9 @@ import { numberIn, quantityOf } from "./numbers.ts";
 import { type PublicOption, publicOptions } from "./options.ts";
 import { codeIn, rowsIn, textOf, under, unwrapped } from "./page.ts";
 
-const page = textOf("docs/reference/configuration.md");
+const reference = textOf("docs/reference/configuration.md");
+const tuning = textOf("docs/internals/tuning.md");
+const page = `${reference}\n${tuning}`;
 const { openStore, defaultStore, startReplica } = publicOptions();
 const members = [...openStore, ...startReplica];
 
@@ -57,6 +59,13 @@ const stated = new Map(
 
 test("the table has every public option once, and no other", () => {
   expect(optionsIn(page)).toEqual(namesOf([...members, ...defaultStore]));
+});
+
+test("the reference names each option for tuning, and no other", () => {
+  const named = codeIn(under(reference, "Options for tuning")).filter(
+    (code) => !code.includes("/"),
+  );
+  expect(named.toSorted()).toEqual(optionsIn(tuning));
 });
 
 test("the page says what each setting means", () => {

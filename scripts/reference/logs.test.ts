@@ -28,7 +28,9 @@ test("the guide has every event that a server logs, and no other", () => {
     ...found(types, /(?<=kind: ")[\w-]+/g),
     ...found(source, /(?<=\bevent: ")[\w-]+/g),
   ];
-  const rows = rowsIn(under(textOf("docs/guides/monitor.md"), "The log of a server"));
+  const rows = rowsIn(
+    under(textOf("docs/internals/warnings.md"), "The events in the log of a server"),
+  );
   expect(rows.flatMap(([names = ""]) => codeIn(names)).toSorted()).toEqual(logged.toSorted());
 });
 

@@ -93,12 +93,12 @@ export function rollOut(group: Group): Promise<void> {
   );
 }
 
-/** Moves a group from the manifest of 0.9.0 to today's, as the guide says. */
+/** Moves a group from the manifest of 0.9.0 to today's, as the changelog says. */
 export async function moveToShipped(group: Group): Promise<void> {
   const isHeadless = (member: string): boolean => member.endsWith("-peers:7001");
   assert.equal((await membersOf(group)).filter(isHeadless).length, 3);
   copyShipped(group.file, group.namespace);
-  const commands = commandsWith("docs/guides/platforms.md", "kubectl apply -f FILE");
+  const commands = commandsWith("CHANGELOG.md", "kubectl apply -f FILE");
   await replacing(group, () =>
     group.namespace.type(commands.replaceAll("FILE", group.file).replaceAll("NAME", group.app)),
   );
