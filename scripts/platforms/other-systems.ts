@@ -76,11 +76,17 @@ async function trySystem(folder: string, system: System): Promise<void> {
   const text = readFileSync(join(root, "README.md"), "utf8");
   const programs = examplesIn({ path: "README.md", text }).filter(isProgram);
   const address = `127.0.0.1:${await freeRange(1)}`;
-  for (const [at, name] of ["core", "typed", "job", "store"].entries()) {
+  for (const [at, name] of ["typed", "core", "job"].entries()) {
     const code = programs[at]?.code ?? "";
-    const moved = code.replace(/127\.0\.0\.1:\d+/, address).replace("data/store", longPath);
-    writeFileSync(join(folder, `${name}.mts`), moved);
+    writeFileSync(join(folder, `${name}.mts`), code.replace(/127\.0\.0\.1:\d+/, address));
   }
+  writeFileSync(
+    join(folder, "store.mts"),
+    `import { openStore } from "quorate";
+    const store = await openStore({ discover: "local", dataDir: "${longPath}" });
+    console.log("start number", await store.increment("starts"));
+    for await (const change of store.watch("starts")) console.log("another start", change.revision);`,
+  );
   for (const trial of [tryReadme, tryKill, tryBackup, tryLocal]) {
     await ProcessGroup.with((processes) => trial(new Terminal(folder, system, processes)));
   }
@@ -135,7 +141,7 @@ async function tryReadme(terminal: Terminal): Promise<void> {
   assert.doesNotMatch(job.output, /application's thread/);
 }
 
-/** The store of the README answers at its socket, and keeps its data when it is killed. */
+/** A store answers at its socket, and keeps its data when it is killed. */
 async function tryKill(terminal: Terminal): Promise<void> {
   for (const number of ["1", "2"]) {
     const store = terminal.node(["store.mts"]);

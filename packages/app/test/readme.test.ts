@@ -3,7 +3,6 @@ import { join, resolve } from "node:path";
 import { freePorts } from "@quorate/node";
 import { transformSync } from "rolldown/utils";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { longTest } from "../../../scripts/suite/effort.ts";
 import type { Subprocess } from "../../../scripts/processes/group.ts";
 import { startProgram, temporaryDirectory } from "../../node/test/processes.ts";
 import { until } from "../../node/test/until.ts";
@@ -11,7 +10,7 @@ import { until } from "../../node/test/until.ts";
 const root = resolve(import.meta.dirname, "../../..");
 const readme = await readFile(join(root, "README.md"), "utf8");
 const programs = [...readme.matchAll(/^```ts\n(.*?)^```$/gms)].map(([, code = ""]) => code);
-const [core = "", typed = "", job = "", store = ""] = programs;
+const [typed = "", core = "", job = ""] = programs;
 
 /** Saves `code` in a project of its own, with free ports and its data there. Resolves with its path. */
 async function saved(code: string): Promise<string> {
@@ -30,7 +29,7 @@ function said(child: Subprocess, text: string): Promise<void> {
 }
 
 test("the README has no other programs than those that are run here", () => {
-  expect(programs).toHaveLength(4);
+  expect(programs).toHaveLength(3);
 });
 
 test("the job of the README goes on in a second process when the first is ended", async () => {
@@ -47,14 +46,6 @@ test("the job of the README goes on in a second process when the first is ended"
   await first.exited;
   const before = second.output.length;
   await until("the second reports", () => second.output.includes("report for", before));
-});
-
-longTest("the store of the README counts the starts of two processes", async () => {
-  const path = await saved(store);
-  const both = [startProgram(path), startProgram(path)];
-  await Promise.all(both.map((child) => said(child, "start number")));
-  const numbers = both.map((child) => /start number (\d+)/.exec(child.output)?.[1]);
-  expect(new Set(numbers)).toEqual(new Set(["1", "2"]));
 });
 
 test("the typed state of the README says what is left, and ends", async () => {
