@@ -117,6 +117,27 @@ export async function snapshotInspectCommand(
   return exitStatus.ok;
 }
 
+/** Writes the state machine's own bytes from the snapshot at `path` to the new file `out`. */
+export async function snapshotExtractCommand(path: string, out: string): Promise<number> {
+  if (existsSync(out)) throw new CommandError(`${out} already exists; give another name`);
+  const archive = await openSnapshotArchive(path);
+  const part = `${out}.part-${randomBytes(4).toString("hex")}`;
+  try {
+    if (archive === undefined || archive.info.external || archive.info.isWitness === true) {
+      throw new CommandError(`${path} has no copy of the state: make one with snapshot save FILE`);
+    }
+    await writeFile(part, async (take) => {
+      for await (const chunk of archive.content()) await take(chunk);
+    });
+    await rename(part, out);
+    await (await openDirectory(dirname(out))).syncDirectory();
+  } finally {
+    await Promise.all([archive?.close(), rm(part, { force: true })]);
+  }
+  print(`extracted to ${out}: ${archive.info.contentBytes} bytes, verified`);
+  return exitStatus.ok;
+}
+
 /** Creates the data directory of one node of a new group, which starts with the state of the snapshot. */
 export async function snapshotRestoreCommand(
   path: string,

@@ -14,6 +14,7 @@ import {
   type GroupSnapshotSettings,
 } from "./group-snapshots.ts";
 import {
+  snapshotExtractCommand,
   snapshotInspectCommand,
   snapshotRestoreCommand,
   snapshotSaveCommand,
@@ -36,6 +37,16 @@ export function addSnapshot(program: Command, done: Done): void {
     .option("--json", "print the result as JSON", false)
     .action(async (path: string, settings: { readonly json: boolean }) =>
       done(await withInput(path, (file) => snapshotInspectCommand(file, settings))),
+    );
+  snapshot
+    .command("extract")
+    .description("write the state in a backup to a file, such as the database of replicatedSqlite")
+    .argument("<file>", "the backup of a replica or of one group, or - for standard input")
+    .argument("<out>", "the file to create, or - for standard output")
+    .action(async (path: string, out: string) =>
+      done(
+        await withInput(path, (from) => withOutput(out, (to) => snapshotExtractCommand(from, to))),
+      ),
     );
   addRestore(snapshot, done);
 }
