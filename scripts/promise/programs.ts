@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { posix } from "node:path";
 import { type Example, examplesIn, filesBeside, isProgram } from "../examples.ts";
 import type { Break } from "./breaks.ts";
@@ -12,6 +13,15 @@ export interface Program {
   readonly files: ReadonlyMap<string, Example>;
 }
 
+/** Takes the place of a package that the repository does not install. */
+const standIn: Example = {
+  path: "scripts/promise/libsql.ts",
+  line: 1,
+  language: "ts",
+  code: readFileSync(new URL("./libsql.ts", import.meta.url), "utf8"),
+  markers: { file: "libsql.ts" },
+};
+
 /** The programs of `docs`, after the upgrade steps of `breaks`, and without those that no step saves. */
 export function programsOf(docs: Docs, breaks: readonly Break[] = []): readonly Program[] {
   const isGivenUp = new Map(
@@ -19,7 +29,7 @@ export function programsOf(docs: Docs, breaks: readonly Break[] = []): readonly 
       const its = breaks.filter((entry) => isAbout(entry, block));
       const code = its.reduce(
         (text, { edit }) => (edit === undefined ? text : text.replaceAll(edit[0], () => edit[1])),
-        block.code,
+        block.code.replaceAll(/(?<=from )"libsql(\/promise)?"/g, '"./libsql.ts"'),
       );
       return [{ ...block, code }, its.some(({ edit }) => edit === undefined)];
     }),
@@ -55,6 +65,7 @@ function filesOf(main: Example, blocks: readonly Example[]): ReadonlyMap<string,
   const beside = main.path.endsWith(".md")
     ? filesBeside(main, blocks)
     : new Map(blocks.map((each) => [posix.relative(posix.dirname(main.path), each.path), each]));
+  beside.set("libsql.ts", standIn);
   const used = new Set([main]);
   for (const { code } of used) {
     for (const [name, file] of beside) {
