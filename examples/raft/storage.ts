@@ -1,5 +1,5 @@
 import assert from "node:assert";
-import Database from "libsql";
+import { DatabaseSync, type SQLInputValue } from "node:sqlite";
 import { emptyStorage, type Ready, type Snapshot, type Storage } from "quorate";
 import {
   decodeEntry,
@@ -12,10 +12,10 @@ import {
 
 /** Keeps all that a node must not forget in one SQLite file. Each write is atomic. */
 export class SqliteStorage {
-  readonly #database: Database.Database;
+  readonly #database: DatabaseSync;
 
   constructor(path: string) {
-    this.#database = new Database(path);
+    this.#database = new DatabaseSync(path);
     // The exclusive lock keeps a second process from voting as this node. Only macOS needs fullfsync.
     this.#database.exec(`
       PRAGMA locking_mode = EXCLUSIVE;
@@ -91,8 +91,13 @@ export class SqliteStorage {
   }
 
   #write(mustSync: boolean, change: () => void): void {
-    this.#database.exec(`PRAGMA synchronous = ${mustSync ? "FULL" : "NORMAL"}`);
-    this.#database.transaction(change)();
+    this.#database.exec(`PRAGMA synchronous = ${mustSync ? "FULL" : "NORMAL"}; BEGIN`);
+    try {
+      change();
+      this.#database.exec("COMMIT");
+    } finally {
+      if (this.#database.isTransaction) this.#database.exec("ROLLBACK");
+    }
   }
 
   #get<Value>(name: string, decode: (bytes: Uint8Array) => Value): Value | undefined {
@@ -103,15 +108,15 @@ export class SqliteStorage {
     this.#run("REPLACE INTO fields VALUES (?, ?)", name, bytes);
   }
 
-  #run(sql: string, ...values: unknown[]): void {
-    this.#database.prepare(sql).run(values);
+  #run(sql: string, ...values: SQLInputValue[]): void {
+    this.#database.prepare(sql).run(...values);
   }
 
-  #select(sql: string, ...values: unknown[]): Uint8Array[] {
-    const blobs = this.#database.prepare(sql).pluck().all(values);
-    return blobs.map((blob) => {
-      assert(blob instanceof ArrayBuffer, "libsql returns a blob as an ArrayBuffer");
-      return new Uint8Array(blob);
+  #select(sql: string, ...values: SQLInputValue[]): Uint8Array[] {
+    const rows = this.#database.prepare(sql).all(...values);
+    return rows.map(({ bytes }) => {
+      assert(bytes instanceof Uint8Array, "the column holds blobs");
+      return bytes;
     });
   }
 }

@@ -148,6 +148,22 @@ const drivers: readonly Driver[] = [
   },
   {
     path: /^examples\/sqlite\/server/,
+    has: "startHost(",
+    drive: () => `
+      delete process.env.QUORATE_DISCOVER;
+      process.env.TOKEN = "secret";
+      const port = "127.0.0.1:7501".split(":")[1];
+      process.argv.splice(2, Infinity, "--id=1", "--cluster=1=127.0.0.1:7601", "--port=" + port);
+      await import("./server.ts");
+      const [url, headers] = ["http://127.0.0.1:7501", { authorization: "Bearer secret" }];
+      while (!(await fetch(url + "/tenants/acme", { method: "PUT", headers })).ok);
+      const { connect } = await import("quorate/connect");
+      const acme = connect(url, { token: "secret", group: "acme", timeoutMs: 60_000 });
+      await acme.deposit("ann", 10);
+      console.log(JSON.stringify(await acme.accounts())); // => "cents":10`,
+  },
+  {
+    path: /^examples\/sqlite\/server/,
     drive: threeServers(
       '"--port=" + ["127.0.0.1:7501", "127.0.0.1:7502", "127.0.0.1:7503"][id - 1].split(":")[1]',
       `await ask("http://127.0.0.1:7501/deposit?to=ann&amount=10", "POST");
