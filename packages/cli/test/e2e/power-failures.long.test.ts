@@ -1,9 +1,12 @@
-// Servers write to real file systems, whose power fails while writes, snapshots and new files are under way.
+// Servers and replicated databases write to real file systems, whose power fails while writes, snapshots and new files are under way.
 import { randomBytes, randomInt } from "node:crypto";
 import { join } from "node:path";
 import { ApiError, Client } from "@quorate/client";
 import { at } from "@quorate/core";
+import { freePorts } from "quorate/testing";
 import { expect, test } from "vitest";
+import type { Subprocess } from "../../../../scripts/processes/group.ts";
+import { testProcesses } from "../../../../scripts/processes/of-test.ts";
 import { sized } from "../../../../scripts/suite/effort.ts";
 import { until } from "../../../node/test/until.ts";
 import { Cluster } from "../cluster.ts";
@@ -116,6 +119,83 @@ class Site {
   }
 }
 
+/** A message of sqlite-member.mjs. */
+type Report =
+  | { readonly acknowledged: string; readonly firstIndex: number }
+  | { readonly keys: readonly string[]; readonly count: number };
+
+/** Members of a `replicatedSqlite` on disks of their own, which all add rows. */
+class SqliteSite {
+  readonly #disks: readonly PoweredDisk[];
+  readonly #cluster: Readonly<Record<number, string>>;
+  readonly #acknowledged: string[] = [];
+  #members: Subprocess[] = [];
+
+  private constructor(disks: readonly PoweredDisk[], ports: readonly number[]) {
+    this.#disks = disks;
+    this.#cluster = Object.fromEntries(
+      ports.map((port, offset) => [offset + 1, `127.0.0.1:${port}`]),
+    );
+  }
+
+  static async create(kind: FileSystem, memberCount: number): Promise<SqliteSite> {
+    const creating = Array.from({ length: memberCount }, () => PoweredDisk.create(kind));
+    return new SqliteSite(await Promise.all(creating), await freePorts(memberCount));
+  }
+
+  /** Mounts the disks and starts the members, with these `flags` of Node.js. */
+  async powerOn(flags: readonly string[] = [], env: Record<string, string> = {}): Promise<void> {
+    await Promise.all(this.#disks.map((disk) => disk.powerOn()));
+    this.#members = this.#disks.map(({ within: [command = "", ...words], path }, offset) => {
+      const given = { id: offset + 1, cluster: this.#cluster, dataDir: join(path, "data") };
+      const program = [join(import.meta.dirname, "sqlite-member.mjs"), JSON.stringify(given)];
+      const args = [...words, process.execPath, ...flags, ...program];
+      return testProcesses().start(command, args, { ipc: true, env });
+    });
+  }
+
+  /**
+   * Cuts the power of all members while they write, once each has compacted its log three times, and `count` more
+   * writes were acknowledged. By then, some writes of this life are only in the databases.
+   */
+  async failAfterCompactions(count: number): Promise<void> {
+    const compacting = this.#members.map(async (member) => {
+      const firstIndexes = new Set<number>();
+      await member.printed(/started/);
+      member.onMessage((report: Report) => {
+        if (!("acknowledged" in report)) return;
+        this.#acknowledged.push(report.acknowledged);
+        firstIndexes.add(report.firstIndex);
+      });
+      member.send("write");
+      await member.nextMessage(() => firstIndexes.size > 3, 3 * timeoutMs);
+    });
+    await Promise.all(compacting);
+    const goal = this.#acknowledged.length + count;
+    await until("more writes are acknowledged", () => this.#acknowledged.length >= goal);
+    await Promise.all(this.#disks.map((disk) => disk.cutPower()));
+    await Promise.all(this.#members.map((member) => member.kill()));
+    await Promise.all(this.#disks.map((disk) => disk.unmount()));
+  }
+
+  /** Rejects unless every member starts, and has each acknowledged row in its own database, and no row twice. */
+  async check(): Promise<void> {
+    const checking = this.#members.map(async (member) => {
+      await member.printed(/started/);
+      member.send("read");
+      const { keys, count } = await member.nextMessage<Extract<Report, { count: number }>>(
+        undefined,
+        3 * timeoutMs,
+      );
+      const found = new Set(keys);
+      const lost = this.#acknowledged.filter((key) => !found.has(key));
+      expect(lost, "rows that were acknowledged").toEqual([]);
+      expect([keys.length, count]).toEqual([found.size, found.size]);
+    });
+    await Promise.all(checking);
+  }
+}
+
 const sites = [
   ["ext4", 1],
   ["ext4", 3],
@@ -146,6 +226,31 @@ test.for(sites)(
     await site.failAfter(50);
     await site.powerOn();
     expect((await site.losses()).join()).toMatch(/was acknowledged|refuses its data/);
+  },
+);
+
+test.for(sites)(
+  "on %s, a SQLite group of %i loses no row in power failures",
+  async ([kind, count]) => {
+    const site = await SqliteSite.create(kind, count);
+    await site.powerOn();
+    const failureCount = count === 1 ? sized(10, 10, 50) : sized(4, 4, 30);
+    for (let failure = 0; failure < failureCount; failure++) {
+      await site.failAfterCompactions(randomInt(0, 200));
+      await site.powerOn([], { QUORATE_DIRECT_WRITES: String(failure % 2) });
+      await site.check();
+    }
+  },
+);
+
+test.for(sites)(
+  "on %s, a SQLite group of %i loses rows if the syncs of its -wal files are dropped",
+  async ([kind, count]) => {
+    const site = await SqliteSite.create(kind, count);
+    await site.powerOn(["--import", join(import.meta.dirname, "drop-wal-syncs.mjs")]);
+    await site.failAfterCompactions(0);
+    await site.powerOn();
+    await expect(site.check()).rejects.toThrow(/the state was lost/);
   },
 );
 
