@@ -11,7 +11,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import { replicaOf, World } from "../../../forming/test/world.ts";
 import { Cluster as Hosts, words } from "../../../host/test/cluster.ts";
-import { damageSnapshot } from "../../../host/test/damage.ts";
+import { breakCopy } from "../../../host/test/damage.ts";
 import { Cluster } from "../../../runtime/test/cluster.ts";
 import { metricsOf, type MetricsOptions } from "../../src/index.ts";
 import { seriesIn } from "./series.ts";
@@ -291,8 +291,7 @@ test.for(outputs)(
     const [options, read] = make();
     const cluster = await Hosts.start(3, { groups: () => words });
     for (const name of ["acme", "sound"]) await cluster.onAll((host) => host.replica(name, words));
-    await damageSnapshot(cluster, 3, "acme");
-    const host = await cluster.start(3);
+    const host = await breakCopy(cluster, 3, "acme");
     const metrics = metricsOf(host, options);
     const named = new NodeMetrics({ groups: ["acme", "sound"] });
     named.watch(host);

@@ -6,6 +6,7 @@
 import fs, { type FileHandle } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { ignoreError, orElse } from "@quorate/core";
+import { machineFolderName } from "@quorate/runtime";
 import { userId } from "../system/machine.ts";
 import {
   addressName,
@@ -68,13 +69,13 @@ export async function writePrivateFile(
 export async function restrictData(dataDir: string): Promise<void> {
   if (process.platform === "win32") return;
   const directory = await fs.realpath(dataDir).catch(orElse(dataDir));
-  await restrictFiles(directory, isDataFileName);
+  await restrictFiles(directory, isOfReplica);
   const logs = join(directory, hostFolderName);
   // A host may have thousands of logs. Their folder is changed last, so once it is private, all is done.
   await restrictFolder(logs, async () => {
     for (const name of (await namesOrNone(logs)).filter((found) => hostLogName.test(found))) {
       const log = join(logs, name);
-      await restrictFolder(log, () => restrictFiles(log, isDataFileName));
+      await restrictFolder(log, () => restrictFiles(log, isOfReplica));
     }
   });
 }
@@ -91,6 +92,10 @@ export async function restrictLocalData(dataDir: string): Promise<void> {
     await restrictFiles(folder, isOfProcess);
     await restrict(folder);
   }
+}
+
+function isOfReplica(name: string): boolean {
+  return name === machineFolderName || isDataFileName(name);
 }
 
 function isOfProcess(name: string): boolean {

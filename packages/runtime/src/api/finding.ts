@@ -12,7 +12,7 @@ export type Severity = "error" | "warning" | "info";
 /**
  * All finding codes, most likely root cause first, so that a cause is listed above its
  * consequences. The codes are stable, since programs and alerts rely on them.
- * `docs/reference/codes.md` explains each.
+ * `docs/internals/findings.md` explains each.
  */
 export const findingCodes = [
   // What stops a replica, or must never happen.

@@ -3,8 +3,8 @@ import { NodeMetrics } from "@quorate/server";
 import { expect } from "vitest";
 import { backedUp, saved } from "../../../../forming/test/backed-up.ts";
 import { type Process, replicaOf, World } from "../../../../forming/test/world.ts";
-import { Cluster as Hosts, Words, words } from "../../../../host/test/cluster.ts";
-import { damageSnapshot } from "../../../../host/test/damage.ts";
+import { Cluster as Hosts, words } from "../../../../host/test/cluster.ts";
+import { breakCopy, brokenWords } from "../../../../host/test/damage.ts";
 import { calm, day, fires, hour, lasting, minute, watch, watchNode } from "./fires.ts";
 import type { Scraper } from "./scraper.ts";
 
@@ -137,23 +137,16 @@ fires(["HostWarning"], "when a host is down", "hosts", async (scraper) => {
   await lasting(scraper, cluster, 10 * minute);
 });
 
-fires(["GroupInTrouble", "HostError"], "when one copy is corrupt", "hosts", async (scraper) => {
+fires(["GroupInTrouble", "HostError"], "when one copy fails", "hosts", async (scraper) => {
   const { cluster } = await hosts(scraper);
   await cluster.onAll((host) => host.replica("sound", words));
-  await damageSnapshot(cluster, 4, "orders");
-  watch(scraper, 4, await cluster.start(4, { groups: () => words }));
+  watch(scraper, 4, await breakCopy(cluster, 4, "orders"));
   await lasting(scraper, cluster, 5 * minute);
   scraper.expectNamed("orders");
 });
 
 fires(["HostError", "GroupHasNoLeader"], "when all copies fail", "hosts", async (scraper) => {
-  const broken = (): Words =>
-    Object.assign(new Words(), {
-      apply() {
-        throw new Error("a bug");
-      },
-    });
-  const { cluster, orders } = await hosts(scraper, broken);
+  const { cluster, orders } = await hosts(scraper, brokenWords);
   await expect(cluster.done(orders.propose("a"))).rejects.toThrow(Error);
   await lasting(scraper, cluster, minute);
 });
