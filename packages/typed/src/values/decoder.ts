@@ -1,6 +1,7 @@
 // This uses no `ByteReader`. It is on the hot path of typed commands, reads 32-bit varints with bit
 // operations, and continues a value from one block to the next.
 import { RaftError } from "@quorate/core";
+import { readAscii } from "./ascii.ts";
 import { dateAt, emptyOf, isObject, type Kind, put } from "./plain.ts";
 import { tags } from "./tags.ts";
 
@@ -118,8 +119,14 @@ export class DataDecoder {
   }
 
   #text(): string {
+    const length = this.#varint();
+    const ascii = readAscii(this.#bytes, this.#at, length);
+    if (ascii !== undefined) {
+      this.#at += length;
+      return ascii;
+    }
     let text = "";
-    for (let left = this.#varint(); left > 0;) {
+    for (let left = length; left > 0;) {
       const units: number[] = [];
       for (; left > 0 && units.length < 4096; left--) units.push(this.#varint());
       text += String.fromCharCode(...units);

@@ -113,3 +113,30 @@ test("maps, sets and dates of another realm are plain data, and their copies are
   expect(copyOf(foreign)).toStrictEqual(own);
   expect(encodeData(foreign)).toEqual(encodeData(own));
 });
+
+test("a long text has one varint for each code unit, wherever its other characters are", () => {
+  const varintOf = (unit: number): number[] =>
+    unit < 0x80 ? [unit] : [(unit & 0x7f) | 0x80, ...varintOf(unit >>> 7)];
+  // The varint of U+1543 is the UTF-8 of no character, and that of U+69C3 begins with the UTF-8 of one.
+  for (const other of [
+    "",
+    "\0",
+    "\x7f",
+    "\x80",
+    "é",
+    "\u1543",
+    "\u69c3",
+    "\ufeff",
+    "\ufffd",
+    "\ud800",
+    "😀",
+  ]) {
+    for (const text of [other + "a".repeat(60), "a".repeat(60) + other, other.repeat(60)]) {
+      const units = Array.from({ length: text.length }, (_, place) => text.charCodeAt(place));
+      const bytes = encodeData(text);
+      expect([...bytes.subarray(1)]).toEqual([text.length, ...units].flatMap(varintOf));
+      expect(decodeData(encodeData([text, text]))).toEqual([text, text]);
+      expect(() => decodeData(bytes.subarray(0, -1))).toThrow("cut short");
+    }
+  }
+});

@@ -1,3 +1,4 @@
+import { writeAscii } from "./ascii.ts";
 import { contentsOf, isDate, isObject, kindOf, notPlain, shallowCopyOf } from "./plain.ts";
 import { tags } from "./tags.ts";
 
@@ -125,6 +126,10 @@ export class DataEncoder {
     this.#varint(tag);
     this.#varint(text.length);
     this.#reserve(text.length);
+    if (writeAscii(text, this.#bytes, this.#length)) {
+      this.#length += text.length;
+      return;
+    }
     for (let at = 0; at < text.length; at++) {
       const unit = text.charCodeAt(at);
       if (unit <= 0x7f) this.#bytes[this.#length++] = unit;
