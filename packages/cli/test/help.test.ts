@@ -8,7 +8,16 @@ async function helpOf(command: string): Promise<string> {
 }
 
 /** `quorate local` gives these to the servers that it starts. */
-const hiddenFlags = ["serve --etcd-optional", "serve --exit-with-parent"];
+const internalFlags = ["serve --etcd-optional", "serve --exit-with-parent"];
+
+/** These reach a host through its data directory, so they accept credentials but use none. */
+const forHosts = ["group list", "group remove", "member drain"];
+const credentials = ["--ca", "--cert", "--key", "--token-file", "--user"];
+
+const hiddenFlags = [
+  ...internalFlags,
+  ...forHosts.flatMap((name) => credentials.map((flag) => `${name} ${flag}`)),
+];
 
 // `quorate etcd` has a parser and a help of its own.
 const parsed = commands.filter(([name]) => name !== "etcd");
@@ -39,6 +48,14 @@ test.for(parsed)("the examples in the help of %s use flags that exist", async ([
     const flags = command?.options.map(({ long }) => long);
     expect(flags, example).toEqual(expect.arrayContaining(example.match(/--[a-z-]+/g) ?? []));
   }
+});
+
+test.for(forHosts)("the help of %s has no credentials or URLs, which it accepts", async (name) => {
+  const help = await helpOf(name);
+  expect(help).toContain("--endpoints <dir:path>");
+  expect(help).not.toMatch(new RegExp([...credentials, "http:", "such key"].join("|")));
+  const flags = new Map(commands).get(name)?.options.map(({ long }) => long);
+  expect(flags).toEqual(expect.arrayContaining(credentials));
 });
 
 test("the help of status says that its exit status is no verdict on health", async () => {

@@ -8,6 +8,7 @@ import { forgetLeaderHelp, groupHelp, memberHelp } from "../shell/help.ts";
 import {
   addClientOfOneOptions,
   addClientOptions,
+  addHostOptions,
   checked,
   type ClientOfOneSettings,
   type ClientTimeout,
@@ -71,7 +72,7 @@ function addAdd(member: Command, done: Done): void {
 }
 
 function addDrain(member: Command, done: Done): void {
-  addClientOptions(member.command("drain"), changeTimeoutMs)
+  addHostOptions(member.command("drain"), changeTimeoutMs)
     .description("move all copies off a host, which takes none until it is added again")
     .argument("<id>", "the host", checked(parseNodeId))
     .option("--json", "print the result as JSON", false)
@@ -183,11 +184,11 @@ export function addGroup(program: Command, done: Done): void {
     .command("group")
     .description("list or remove the groups on hosts")
     .addHelpText("after", groupHelp);
-  addClientOptions(group.command("list"), transferTimeoutMs)
+  addHostOptions(group.command("list"), transferTimeoutMs)
     .description("show each group and each shard, with its hosts, its leader and its health")
     .option("--json", "print the result as JSON", false)
     .action(async (settings: JsonSettings) => done(await groupListCommand(settings)));
-  addClientOptions(group.command("remove"), changeTimeoutMs)
+  addHostOptions(group.command("remove"), changeTimeoutMs)
     .description("delete a group, or all shards of a name, with all data")
     .argument("<name>", "the name that the program has given")
     .action(async (name: string, settings: ClientSettings) =>

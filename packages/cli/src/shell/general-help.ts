@@ -7,6 +7,12 @@ Exit status:
   3 unavailable, nothing was done    4 unknown: it was sent and may or may not take effect
   6 a condition on keys is not met`;
 
+/** The exit statuses of the commands that only hosts serve. */
+export const hostStatuses = `
+Exit status:
+  0 done    1 not found, or refused in the present state    2 wrong usage
+  3 unavailable, nothing was done    4 unknown: it was sent and may or may not take effect`;
+
 /** The text after the list of commands. */
 export const generalHelp: string = `
 Examples:

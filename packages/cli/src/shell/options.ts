@@ -2,7 +2,7 @@ import { parseEndpoint } from "@quorate/client/internal";
 import { messageOf, RaftError } from "@quorate/core";
 import { type Command, InvalidArgumentError, Option } from "commander";
 import { addCredentials, type CredentialSettings } from "./credentials.ts";
-import { clusterHelp, statuses } from "./general-help.ts";
+import { clusterHelp, hostStatuses, statuses } from "./general-help.ts";
 
 /** What the options of several commands have in common. */
 
@@ -31,21 +31,35 @@ export function addClientOptions(
   timeoutMs: ClientTimeout,
   statusHelp: string = statuses,
 ): Command {
+  const endpoints = new Option("--endpoints <url,...>", "where the nodes serve clients");
+  return addEndpoints(addCredentials(command), endpoints)
+    .addOption(timeoutOption(timeoutMs))
+    .addHelpText("after", `${clusterHelp}\n${statusHelp}`);
+}
+
+/**
+ * Like `addClientOptions`, for a command that only a host serves. A host is reached through its data directory,
+ * so credentials are accepted, but not used.
+ */
+export function addHostOptions(command: Command, timeoutMs: ClientTimeout): Command {
+  for (const option of addCredentials(command).options) option.hideHelp();
+  const endpoints = new Option("--endpoints <dir:path>", "the data directory of any running host");
+  return addEndpoints(command, endpoints, "QUORATE_DATA_DIR or ./quorate-data")
+    .addOption(timeoutOption(timeoutMs))
+    .addHelpText("after", hostStatuses);
+}
+
+function addEndpoints(command: Command, option: Option, defaultText?: string): Command {
   command.hook("preAction", async () => {
     if (command.getOptionValueSource("endpoints") !== "default") return;
     const { nearbyEndpoints } = await import("./nearby.ts");
     const nearby = await nearbyEndpoints();
     if (nearby.length > 0) command.setOptionValue("endpoints", nearby);
   });
-  return addCredentials(command)
-    .addOption(
-      new Option("--endpoints <url,...>", "where the nodes serve clients")
-        .argParser(checked(parseEndpoints))
-        .default([0, 1, 2].map((offset) => `http://127.0.0.1:${defaultHttpPort + offset}`))
-        .env("QUORATE_ENDPOINTS"),
-    )
-    .addOption(timeoutOption(timeoutMs))
-    .addHelpText("after", `${clusterHelp}\n${statusHelp}`);
+  const ports = [0, 1, 2].map((offset) => `http://127.0.0.1:${defaultHttpPort + offset}`);
+  return command.addOption(
+    option.argParser(checked(parseEndpoints)).default(ports, defaultText).env("QUORATE_ENDPOINTS"),
+  );
 }
 
 /**
