@@ -10,7 +10,7 @@ import { blocksOf } from "./blocks.ts";
 import { emptyProject, inProject, savedBlock } from "./project.ts";
 
 const page = "docs/start/tutorial.md";
-const [greeting = "", orders = ""] = blocksOf(page)
+const [greeting = "", orders = "", status = ""] = blocksOf(page)
   .filter(({ language }) => language === "text")
   .map(({ code }) => code);
 
@@ -58,6 +58,20 @@ class Shop {
   }
 }
 
+/**
+ * The lines of `status` to the end of its first table, without what differs from run to run: names, ids, widths
+ * and the order of the rows. The indented notes become "…", as in the tutorial.
+ */
+function beginningOf(output: string): string[] {
+  const lines = output
+    .slice(0, output.indexOf("┘") + 1)
+    .replace(/(^ {2}.*\n)+/m, "…\n")
+    .replaceAll(/([ ─])\1+/g, "$1")
+    .replaceAll(/^│ \S+:\d+ │ \d+ (.*) \S+ │$/gm, "│ NAME │ ID $1 HOST │")
+    .split("\n");
+  return [...lines.slice(0, -4), ...lines.slice(-4).toSorted()];
+}
+
 describe.concurrent("the tutorial", () => {
   test("shares a rate limit, a lock and a job, also after a kill", async (context) => {
     const { expect } = context;
@@ -77,9 +91,9 @@ describe.concurrent("the tutorial", () => {
     const [oneMs = 0, otherMs = 0] = exports.map((text) => Date.parse(text.slice(12, -1)));
     expect(Math.abs(oneMs - otherMs)).toBeGreaterThan(1990);
 
-    expect(await shop.quorate("status")).toMatch(
-      /^The group .*\nnext loss: [^]*:\d+ +│ +\d+ │ leader/,
-    );
+    await expect
+      .poll(async () => beginningOf(await shop.quorate("status")), { timeout: 30_000 })
+      .toEqual(beginningOf(status));
     expect(await shop.quorate("jobs")).toContain("report");
 
     await first.process.kill();

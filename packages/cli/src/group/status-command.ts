@@ -135,7 +135,7 @@ export function fetchReports(
   );
 }
 
-/** The health of the group, a table with one line per node, the members, and the findings. */
+/** The health of the group and its instances, then the log of each node, the members, and the findings. */
 export function renderReports(reports: readonly NodeReport[]): string {
   const heads = ["node", "endpoint", "role", "term", "leader", "commit", "applied"];
   const table = new Table({
@@ -175,9 +175,11 @@ export function renderReports(reports: readonly NodeReport[]): string {
       .filter((report) => report.kind === "reached" || report.waitsFor === undefined)
       .map((report) => ({ ...report, isDirectory: isDirectory(report.endpoint) })),
   );
+  const instances = formingLines(statuses);
   const lines = [
     ...openingLines(statuses, findings),
     "",
+    ...(instances.length === 0 ? [] : [...instances, ""]),
     table.toString(),
     ...groupLines(statuses),
     ...waitLines(reports),
@@ -226,7 +228,6 @@ function groupLines(statuses: readonly NodeStatus[]): string[] {
   const marks = witnesses.map((id) => `; node ${id} is a witness`).join("");
   return [
     `${describeConfState(confState)}; since index ${confIndex}${marks}`,
-    ...formingLines(statuses),
     ...storeLines(statuses),
     ...toleranceLines(statuses),
     ...typedStateLines(statuses),
