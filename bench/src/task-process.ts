@@ -20,7 +20,8 @@ export class TaskProcess<Name extends string> {
   /** Starts `program`, and sends it `launch` as its first message. */
   constructor(processes: ProcessGroup, program: URL, launch: object) {
     // To read the machine's authorities doubles the time in which Node.js starts.
-    const env = { NODE_EXTRA_CA_CERTS: "" };
+    // Outside production, typed state rehearses each command.
+    const env = { NODE_EXTRA_CA_CERTS: "", NODE_ENV: "production" };
     this.child = processes.fork([...process.execArgv, ...measured(program)], { env });
     this.child.send(launch);
     this.ready = this.#answer();

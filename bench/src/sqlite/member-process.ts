@@ -8,7 +8,7 @@ const model = replicatedSqlite({
   schema: [createTable],
   commands: {
     insert(db, key: string, value: string) {
-      void db.run`INSERT OR REPLACE INTO model (key, value) VALUES (${key}, ${value})`;
+      db.run`INSERT OR REPLACE INTO model (key, value) VALUES (${key}, ${value})`;
     },
   },
 });

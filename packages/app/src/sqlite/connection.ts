@@ -3,20 +3,24 @@ import { messageOf, RaftError, shown } from "@quorate/core";
 import { put } from "@quorate/typed";
 import { SqliteError, type SqlValue, type SqlWriter } from "./api.ts";
 import {
+  checkContents,
+  guardRowids,
+  referencesOf,
+  tablesWhere,
+  unguardRowids,
+} from "./contents.ts";
+import {
   type Author,
   checkedWordsOf,
   checkStatement,
   errcodeOf,
   isAllowed,
-  refusal,
   replaceDateFunctions,
 } from "./rules.ts";
 
 /** The most that one statement returns. The limit on bytes also holds for each value and each row. */
 const rowCountMax = 100_000;
 const bytesMax = 32 * 1024 * 1024;
-/** After the greatest rowid, SQLite draws one at random, or ends the transaction. No count gets from here to there. */
-const rowidMax = 2n ** 63n - 2n ** 53n;
 /**
  * The result codes that every replica gets for the same statement: an error in the SQL, a value that is too large,
  * a constraint, a wrong type, a refusal, and a wrong parameter. Any other, such as a full disk, is this replica's.
@@ -48,14 +52,16 @@ export class Connection {
   readonly database: DatabaseSync;
   /** The values and the counts of changes of the writes since the last `as` began. */
   writes: unknown[] = [];
-  /** Is added to the message of an error in the SQL, such as that of a missing table. */
+  /** Is added to an error in the SQL, such as a missing table. It differs between replicas, so no function sees it. */
   hint = "";
   readonly #own = new Map<string, StatementSync>();
   /** A statement is authorized when it is prepared, so commands and queries share none. */
   #prepared = { command: new WeakMap<object, Prepared>(), query: new WeakMap<object, Prepared>() };
   readonly #handles = { command: this.#handleFor("command"), query: this.#handleFor("query") };
   #author: Author = "own";
-  #hasSeenWrite = false;
+  /** The tables, in lower case, to which the latest statement or step may write. */
+  readonly #written = new Set<string>();
+  #searchTables: readonly string[] = [];
   /** A failure of this replica, which the program may have caught. */
   #fault: RaftError | undefined;
 
@@ -73,8 +79,12 @@ export class Connection {
       constants.SQLITE_DELETE,
     ];
     this.database.setAuthorizer((action, first, second, schema) => {
-      this.#hasSeenWrite ||= writing.includes(action);
-      const isFine = isAllowed(this.#author, action, first ?? "", second ?? "", schema ?? "");
+      if (writing.includes(action)) this.#written.add(String(first).toLowerCase());
+      // The `rank` of FTS5 has settings that outlive a rollback, and reports a wrong command as a damaged file.
+      const isRank =
+        second === "rank" && this.#author !== "query" && this.#searchTables.includes(first ?? "");
+      const isFine =
+        !isRank && isAllowed(this.#author, action, first ?? "", second ?? "", schema ?? "");
       return isFine ? constants.SQLITE_OK : constants.SQLITE_DENY;
     });
   }
@@ -86,7 +96,12 @@ export class Connection {
 
   /** Runs a function of the program's. Whatever that catches, this throws `storage_failed` after a fault. */
   as<T>(author: "command" | "query", work: (db: SqlWriter) => T): T {
-    return this.#during(author, () => work(this.#handles[author]));
+    try {
+      return this.#during(author, () => work(this.#handles[author]));
+    } catch (error) {
+      if (error instanceof SqliteError && error.errcode === 1) error.message += this.hint;
+      throw error;
+    }
   }
 
   /** Whether `error` is the fault of this replica that `as` or `runStep` has just thrown. */
@@ -96,66 +111,31 @@ export class Connection {
 
   /** Runs the statements of a step of the schema, in a transaction with foreign keys off. Throws as `as` does. */
   runStep(sql: string): void {
-    const phase = (author: Author, work: () => void): void =>
+    const { database } = this;
+    const phase = <T>(author: Author, work: () => T): T =>
       this.#during(author, () => this.#guarded(work));
     this.#prepared = { command: new WeakMap(), query: new WeakMap() };
-    this.hint = "";
-    phase("own", () => {
+    const earlierKeys = phase("own", () => {
       checkedWordsOf(sql);
-      for (const { name } of this.own("SELECT name FROM sqlite_temp_schema").all()) {
-        this.database.exec(`DROP TRIGGER temp.${quoted(name)}`);
-      }
+      unguardRowids(database);
+      return new Set(referencesOf(database).map(({ key }) => key));
     });
-    phase("step", () => this.database.exec(sql));
+    this.#written.clear();
+    phase("step", () => database.exec(sql));
     phase("own", () => {
-      this.checkContents();
-      this.guardRowids();
+      const touched = referencesOf(database).filter(
+        ({ child, parent, key }) =>
+          this.#written.has(child) || this.#written.has(parent) || !earlierKeys.has(key),
+      );
+      checkContents(database, touched);
+      this.guard();
     });
   }
 
-  /** Throws `SqliteError` if the schema or the rows are such that commands could not run on them. */
-  checkContents(): void {
-    const others = `SELECT name, sql FROM sqlite_schema
-      WHERE sql NOT NULL AND NOT (type = 'table' AND name IN ('quorate_state', 'quorate_sessions'))`;
-    for (const { name, sql } of this.own(others).all()) {
-      if (/\bquorate_/i.test(String(sql))) {
-        throw refusal(`${String(name)} uses a name that begins with quorate_`);
-      }
-      checkedWordsOf(String(sql));
-    }
-    const orphan = this.database
-      .prepare('SELECT "table", parent FROM pragma_foreign_key_check')
-      .get();
-    if (orphan !== undefined) {
-      throw refusal(
-        `a row of ${String(orphan["table"])} refers to no row of ${String(orphan["parent"])}`,
-      );
-    }
-    for (const table of this.#tablesWithRowids()) {
-      const found = this.database
-        .prepare(`SELECT 1 FROM ${table} WHERE _rowid_ > ${rowidMax}`)
-        .get();
-      if (found !== undefined) throw refusal(`a rowid of ${table} is above ${rowidMax}`);
-    }
-  }
-
-  /** Adds triggers to this connection that keep all rowids below their limit. */
-  guardRowids(): void {
-    for (const [at, table] of this.#tablesWithRowids().entries()) {
-      for (const event of ["INSERT", "UPDATE"]) {
-        this.database.exec(`
-          CREATE TEMP TRIGGER quorate_${event}_${at} BEFORE ${event} ON main.${table} WHEN NEW._rowid_ > ${rowidMax}
-          BEGIN SELECT RAISE(ABORT, 'a rowid must be at most ${rowidMax}'); END`);
-      }
-    }
-  }
-
-  #tablesWithRowids(): string[] {
-    const sql = `SELECT name FROM pragma_table_list WHERE schema = 'main' AND type = 'table' AND NOT wr
-      AND name NOT GLOB 'sqlite_*' AND name NOT GLOB 'quorate_*'`;
-    return this.own(sql)
-      .all()
-      .map(({ name }) => quoted(name));
+  /** Fits the rules to the tables. This must precede the first command. */
+  guard(): void {
+    guardRowids(this.database);
+    this.#searchTables = tablesWhere(this.database, "type = 'virtual'");
   }
 
   #during<T>(author: Author, work: () => T): T {
@@ -204,9 +184,9 @@ export class Connection {
     const text = sql.join(" ? ");
     const words = checkedWordsOf(text);
     checkStatement(words, valueCount);
-    this.#hasSeenWrite = false;
+    this.#written.clear();
     const statement = this.database.prepare(text);
-    const [isWrite, returnsRows] = [this.#hasSeenWrite, statement.columns().length > 0];
+    const [isWrite, returnsRows] = [this.#written.size > 0, statement.columns().length > 0];
     return this.#prepared[author].getOrInsert(sql, { statement, isWrite, returnsRows });
   }
 
@@ -250,8 +230,7 @@ export class Connection {
       if (errcode === undefined || error instanceof SqliteError) throw error;
       const message = messageOf(error);
       const isRefused = /not authorized|is prohibited/.test(message);
-      const hint = isRefused ? refusalHints[this.#author] : this.hint;
-      throw new SqliteError(isRefused || errcode === 1 ? message + hint : message, errcode);
+      throw new SqliteError(isRefused ? message + refusalHints[this.#author] : message, errcode);
     }
   }
 }
@@ -279,8 +258,4 @@ function addRow(rows: Row[], found: Row): number {
   }
   rows.push(row);
   return bytes;
-}
-
-function quoted(name: unknown): string {
-  return `"${String(name).replaceAll('"', '""')}"`;
 }

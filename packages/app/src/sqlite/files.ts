@@ -196,7 +196,7 @@ export class DatabaseFiles {
     try {
       connection = new Connection(this.#path());
       connection.database.exec(settings);
-      connection.guardRowids();
+      connection.guard();
       return connection;
     } catch (cause) {
       connection?.database.close();

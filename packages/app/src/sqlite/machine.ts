@@ -27,6 +27,7 @@ import {
 } from "@quorate/typed";
 import { crc32c } from "@quorate/wire";
 import type { Connection } from "./connection.ts";
+import { checkContents } from "./contents.ts";
 import { DatabaseFiles } from "./files.ts";
 
 /** A function that blocks the event loop for this many milliseconds causes a warning. */
@@ -270,7 +271,7 @@ class SqliteMachine
     const { bytes, writes, thrown } = this.#attempt(format, () => {
       const isNext = Number(stepName.exec(name)?.[1]) === this.#stepsDone().length + 1;
       if (!isNext) throw new Error("it does not follow the steps that have run");
-      this.#files.connection.runStep(sql);
+      this.#timed(name, () => this.#files.connection.runStep(sql));
       return done;
     });
     if (writes === undefined && registry.names.has(name)) {
@@ -338,7 +339,7 @@ function adopt(incoming: Connection, index: LogIndex): void {
   incoming.database.exec(ownTables);
   const { applied, registry } = incoming.own("SELECT * FROM quorate_state").get() ?? {};
   if (applied === 0n || Number(applied) > index) {
-    incoming.checkContents();
+    checkContents(incoming.database);
     // A file from a backup describes another log. Of that, only the steps and migrations that have run still hold.
     const kept = new TypedRegistry([]);
     if (registry instanceof Uint8Array) kept.restore(decodeData(registry));

@@ -201,7 +201,7 @@ longTest("recovery takes the database along, and a witness needs none", async ()
 
 test("a full disk is no result of a command that catches it, and the command runs after a restart", async () => {
   const { start } = await groupOf(1);
-  const calls = vi.spyOn(Connection.prototype, "guardRowids");
+  const calls = vi.spyOn(Connection.prototype, "guard");
   onTestFinished(() => calls.mockRestore());
   const { replica, db } = await start(1);
   await db.write(insert, "a");

@@ -81,6 +81,10 @@ test.for([
   "CREATE TABLE temp.more (a)",
   "CREATE TABLE more (a DEFAULT (last_insert_rowid()))",
   "CREATE TABLE quorate_more (a)",
+  "CREATE TABLE more (_rowid_)",
+  "CREATE TABLE more (a CHECK (timediff(a) NOT NULL))",
+  "ALTER TABLE notes ADD more ANY CHECK (total_changes() % 2 = 0)",
+  "CREATE TABLE more (id INTEGER PRIMARY KEY AUTOINCREMENT); INSERT INTO sqlite_sequence VALUES ('more', 9223372036854775807)",
   "ALTER TABLE notes RENAME TO quorate_notes",
   "DROP TABLE quorate_sessions",
   "CREATE TRIGGER spy AFTER UPDATE ON quorate_state BEGIN SELECT 1; END",
@@ -112,4 +116,27 @@ test("a replica does not start with an edit to a step that has run, unless only 
   await expect(deploy([notesTable.replace("ANY", "TEXT")], [0])).rejects.toThrow(
     "this program has edited or lacks it",
   );
+});
+
+test.for([
+  "DELETE FROM Notes",
+  "UPDATE tags SET note = 7",
+  "DROP TABLE notes",
+  "ALTER TABLE tags ADD other REFERENCES notes DEFAULT 7",
+  "CREATE TABLE next (id INTEGER PRIMARY KEY); DROP TABLE notes; ALTER TABLE next RENAME TO notes",
+  "CREATE TABLE next (note REFERENCES notes); INSERT INTO next VALUES (7); ALTER TABLE next RENAME TO more",
+])("the step %s cannot leave a row without its parent", async (sql) => {
+  const { db, warnings } = await open(
+    `${notesTable}; CREATE TABLE Tags (note REFERENCES NOTES);
+     INSERT INTO notes VALUES (1, 'a'); INSERT INTO tags VALUES (1)`,
+    sql,
+  );
+  expect(await db.read("SELECT * FROM tags JOIN notes ON note = id")).toHaveLength(1);
+  expect(warnings).toContainEqual(expect.stringContaining("refers to no row of"));
+});
+
+test("a command that catches an error learns nothing of the steps that its replica has", async () => {
+  const { db } = await open(notesTable, "DROP TABLE missing");
+  expect(await db.writeEach("DELETE FROM more")).toEqual(["SqliteError: no such table: more"]);
+  await expect(db.write("DELETE FROM more")).rejects.toThrow("step 2 of the schema has failed");
 });

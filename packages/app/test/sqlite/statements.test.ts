@@ -165,6 +165,9 @@ test("full-text search works, and a wrong command to its table stops no replica"
   await db.writeAndThrow("INSERT INTO found (rowid, text) VALUES (2, 'a fox')").catch(() => {});
   const wrong = "INSERT INTO found (found, rowid, text) VALUES ('delete', 5, 'a b c d e')";
   await expect(db.write(wrong)).rejects.toMatchObject({ errcode: 267 });
+  const sorted = "SELECT rowid FROM found('fox') ORDER BY";
+  await expect(db.write(`${sorted} rank`)).rejects.toThrow("found.rank is prohibited");
+  expect(await db.write(`${sorted} bm25(found)`)).toEqual([{ rowid: 1 }]);
   await group.restart(1);
   for (const replica of group.replicas) {
     const search =
