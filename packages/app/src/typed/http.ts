@@ -1,2 +1,2 @@
-// What a handler of typed state loads at its first request.
+// What is loaded when a program makes a handler of typed state.
 export { TypedHandler } from "@quorate/server/internal";

@@ -68,15 +68,15 @@ export function withHandler<Definition extends { readonly servable: Servable }>(
 ): Definition & { handler(source: HandlerSource, options: HandlerOptions<never>): Handler } {
   const handler = (source: HandlerSource, options: HandlerOptions<UntypedCall>): Handler => {
     checkHandler(source, options);
-    let loading: Promise<TypedHandler> | undefined;
     const load = async (): Promise<TypedHandler> => {
       const { TypedHandler } = await import("./http.ts");
       return new TypedHandler({ replicated: definition, source, options });
     };
+    // A deploy may have replaced the package's files by the time of the first request.
+    const loading = load();
     const handle = async (...given: Parameters<TypedHandler["serveNode"]>): Promise<void> =>
-      (await (loading ??= load())).serveNode(...given);
-    const fetch = async (request: Request): Promise<Response> =>
-      (await (loading ??= load())).serveWeb(request);
+      (await loading).serveNode(...given);
+    const fetch = async (request: Request): Promise<Response> => (await loading).serveWeb(request);
     return Object.assign(handle, { fetch });
   };
   return Object.assign(definition, { handler });

@@ -1,4 +1,4 @@
-// The code of a handler of typed state, which only its first request loads.
+// The code of a handler of typed state, which only a program that makes one loads.
 import type { IncomingHttpHeaders } from "node:http";
 import { PassThrough, type Readable } from "node:stream";
 import { ApiError } from "@quorate/client";
