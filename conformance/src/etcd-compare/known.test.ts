@@ -14,8 +14,8 @@ function ranged(count: number, ...entries: readonly (readonly [string, string])[
   };
 }
 
-test("the guide marks exactly the known differences that no comment describes as minor", async () => {
-  const page = await readFile(new URL("../../../docs/guides/etcd.md", import.meta.url), "utf8");
+test("the page marks exactly the known differences that no comment describes as minor", async () => {
+  const page = await readFile(new URL("../../../docs/internals/etcd.md", import.meta.url), "utf8");
   const source = await readFile(new URL("known.ts", import.meta.url), "utf8");
   const described = [
     ...page.matchAll(/^\| ([^|]+) † \|/gm),

@@ -27,7 +27,7 @@ export interface Difference {
 
 /** A way in which Quorate is meant to differ. */
 export interface KnownDifference {
-  /** As in the tables of `docs/guides/etcd.md`, unless a comment that begins with `Minor:` describes it. */
+  /** As in the tables of `docs/internals/etcd.md`, unless a comment that begins with `Minor:` describes it. */
   readonly name: string;
   readonly explains: (difference: Difference) => boolean;
   /** Whether the stores differ afterwards, which ends the episode. */

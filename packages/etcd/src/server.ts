@@ -1,4 +1,4 @@
-// docs/guides/etcd.md lists where Quorate differs from etcd. conformance/src/etcd-compare/known.ts has the
+// docs/internals/etcd.md lists where Quorate differs from etcd. conformance/src/etcd-compare/known.ts has the
 // reasons for the differences that a comparison meets, and these are the reasons for the others:
 //
 // - A write that may have been applied is not "unavailable", since the client for Node.js would retry it.
