@@ -110,12 +110,19 @@ const config = {
 /** The files of one program, by the names under which they are compiled. */
 export type Folder = ReadonlyMap<string, Example>;
 
-/** Compiles programs, each in a folder of its own. Resolves with the errors, at the lines of their pages. */
-export async function compileFolders(folders: readonly Folder[]): Promise<readonly string[]> {
+/**
+ * Compiles programs, each in a folder of its own, with `options` over the compiler's usual ones. Resolves with
+ * the errors, at the lines of their pages.
+ */
+export async function compileFolders(
+  folders: readonly Folder[],
+  options: Readonly<Record<string, boolean>> = {},
+): Promise<readonly string[]> {
   if (folders.length === 0) return [];
   const folder = mkdtempSync(join(scratchFolder(), "examples-"));
   try {
-    writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(config));
+    const compilerOptions = { ...config.compilerOptions, ...options };
+    writeFileSync(join(folder, "tsconfig.json"), JSON.stringify({ ...config, compilerOptions }));
     const saved = new Map(
       folders.flatMap((files, number) =>
         [...files].map(([name, file]) => [`${number}/${name}`, file] as const),

@@ -16,6 +16,12 @@ import { type Break, breaks } from "./breaks.ts";
 import { type Docs, docsIn, releasedDocs } from "./docs.ts";
 import { blocksIn, isAbout, partsOf, type Program, programsOf } from "./programs.ts";
 
+/** The options in which the `tsconfig.json` of an example differs from ours, as its framework needs. */
+const ownOptions: readonly (readonly [folder: string, options: Record<string, boolean>])[] = [
+  ["examples/next/", { noPropertyAccessFromIndexSignature: false }],
+  ["examples/services/", { experimentalDecorators: true }],
+];
+
 /** Checks the list of breaks, and that the programs of the last release compile. */
 export async function checkPromise(): Promise<readonly string[]> {
   const docs = releasedDocs();
@@ -34,8 +40,16 @@ export async function compileErrors(programs: readonly Program[]): Promise<reado
   const unpublished = [...new Set(programs.flatMap(partsOf))]
     .filter(({ code }) => /["']@quorate\//.test(code))
     .map(({ path, line }) => `${path}:${line}: no package @quorate/… is published`);
-  const folders = programs.map(({ main, files }) => folderOf(main, files));
-  return [...unpublished, ...(await compileFolders(folders))];
+  const byOptions = Map.groupBy(
+    programs,
+    ({ main }) => ownOptions.find(([folder]) => main.path.startsWith(folder))?.[1],
+  );
+  const errors = [...unpublished];
+  for (const [options, alike] of byOptions) {
+    const folders = alike.map(({ main, files }) => folderOf(main, files));
+    errors.push(...(await compileFolders(folders, options)));
+  }
+  return errors;
 }
 
 /** What is wrong with `entries`, as breaks of `docs`, in a tree that has this changelog and this version. */

@@ -31,7 +31,7 @@ export function programsOf(docs: Docs, breaks: readonly Break[] = []): readonly 
         (text, { edit }) => (edit === undefined ? text : text.replaceAll(edit[0], () => edit[1])),
         block.code.replaceAll(/(?<=from )"libsql(\/promise)?"/g, '"./libsql.ts"'),
       );
-      return [{ ...block, code }, its.some(({ edit }) => edit === undefined)];
+      return [withFullImports({ ...block, code }), its.some(({ edit }) => edit === undefined)];
     }),
   );
   const blocks = [...isGivenUp.keys()];
@@ -45,12 +45,12 @@ export function partsOf({ main, files }: Program): readonly Example[] {
   return [...new Set([main, ...files.values()])];
 }
 
-/** The blocks of code in the pages of `docs`, and each file of an example as a block of that name. */
+/** The blocks of code in the pages of `docs`, and each file of an example as a block named by its path there. */
 export function blocksIn({ files }: Docs): readonly Example[] {
   return files.flatMap(({ path, text }) =>
     path.endsWith(".md")
       ? examplesIn({ path, text }).filter(isProgram)
-      : [{ path, line: 1, language: "ts", code: text, markers: { file: posix.basename(path) } }],
+      : [{ path, line: 1, language: "ts", code: text, markers: { file: nameOf(path) } }],
   );
 }
 
@@ -61,15 +61,42 @@ export function isAbout({ program }: Break, { path, line, code }: Example): bool
   return named === path && offset >= 0 && offset < code.split("\n").length;
 }
 
+/** The path of a file within its example. */
+function nameOf(path: string): string {
+  return path.split("/").slice(2).join("/");
+}
+
+/** How the file `from` imports the file `to`. */
+function specifier(from: string, to: string): string {
+  return posix.relative(posix.dirname(from), to).replace(/^(?!\.\.\/)/, "./");
+}
+
+/** Spells out the imports in a file of an example that only a bundler finds: `@/lib/a` and `./a`. */
+function withFullImports(block: Example): Example {
+  if (block.path.endsWith(".md")) return block;
+  const code = block.code.replaceAll(
+    /(?<=from "|import\(?\s?")(@|\.\.?)\/([\w/-]+)(?=")/g,
+    (whole, start: string, rest: string) =>
+      `${start === "@" ? specifier(nameOf(block.path), rest) : whole}.ts`,
+  );
+  return { ...block, code };
+}
+
 function filesOf(main: Example, blocks: readonly Example[]): ReadonlyMap<string, Example> {
+  const example = main.path.slice(0, -nameOf(main.path).length);
   const beside = main.path.endsWith(".md")
     ? filesBeside(main, blocks)
-    : new Map(blocks.map((each) => [posix.relative(posix.dirname(main.path), each.path), each]));
+    : new Map(
+        blocks
+          .filter(({ path }) => path.startsWith(example))
+          .map((each) => [nameOf(each.path), each]),
+      );
   beside.set("libsql.ts", standIn);
   const used = new Set([main]);
-  for (const { code } of used) {
+  for (const { path, code } of used) {
+    const from = path.endsWith(".md") ? "" : nameOf(path);
     for (const [name, file] of beside) {
-      if (code.includes(`"./${name.replace(/\.\w+$/, "")}.`)) used.add(file);
+      if (code.includes(`"${specifier(from, name.replace(/\.\w+$/, ""))}.`)) used.add(file);
     }
   }
   return new Map([...beside].filter(([, file]) => used.has(file)));
