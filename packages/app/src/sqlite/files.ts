@@ -36,6 +36,7 @@ export class DatabaseFiles {
   #number: number;
   #connection: Connection;
   #copyCount = 0;
+  #commitCount = 0;
   /** How many pinned states still read the database. No checkpoint can pass them. */
   #readerCount = 0;
   #checkpointing: Promise<void> | undefined;
@@ -83,7 +84,8 @@ export class DatabaseFiles {
   /** Begins a checkpoint if one is due. */
   onCommit(): void {
     if (this.#checkpointing !== undefined || this.#readerCount > 0) return;
-    if (this.#pages().log < pageCounts.due) return;
+    // To ask SQLite takes as long as a small commit.
+    if (this.#commitCount++ % 4 !== 0 || this.#pages().log < pageCounts.due) return;
     this.#checkpointing = this.#checkpoint()
       .catch((error: unknown) => this.#fail(error))
       .finally(() => (this.#checkpointing = undefined));
