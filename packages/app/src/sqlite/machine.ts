@@ -29,6 +29,7 @@ import { crc32c } from "@quorate/wire";
 import type { Connection } from "./connection.ts";
 import { checkContents } from "./contents.ts";
 import { DatabaseFiles } from "./files.ts";
+import { errcodeOf } from "./rules.ts";
 
 /** A function that blocks the event loop for this many milliseconds causes a warning. */
 const slowMs = 500;
@@ -36,6 +37,8 @@ const slowMs = 500;
 const stepName = /^step (\d+) of the schema \([0-9a-f]+\)$/;
 /** The first byte of a command that belongs to a session or has a key. */
 const sessionMark = 0xff;
+/** SQLite's result code for a file that is no database. */
+const notADatabase = 26;
 
 /** packages/typed/FORMAT.md describes these tables. */
 const ownTables = `
@@ -91,6 +94,14 @@ export async function openSqliteMachine(
   return withRegistry(machine, inner.registry);
 }
 
+function ofOtherState(what: string): RaftError {
+  return new RaftError(
+    "state_machine_failed",
+    `the ${what} of this group is not of a SQLite database: start this node with its former state machine. ` +
+      "To move the data, write it into a SQLite file, and found a new group with that",
+  );
+}
+
 function isOfSession(entry: Entry | undefined): boolean {
   return entry?.data[0] === sessionMark;
 }
@@ -121,7 +132,11 @@ class SqliteMachine
     },
     pin: async () => this.#files.pin(),
     restore: async (chunks, index) => {
-      await this.#files.replace(chunks, (incoming) => adopt(incoming, index));
+      await this.#files
+        .replace(chunks, (incoming) => adopt(incoming, index))
+        .catch((error: unknown) => {
+          throw errcodeOf(error) === notADatabase ? ofOtherState("snapshot") : error;
+        });
       this.load();
     },
   };
@@ -244,7 +259,9 @@ class SqliteMachine
   #applyOne({ index, data }: Entry): Uint8Array {
     const { connection } = this.#files;
     const format = this.formats.of("command", data);
-    const { name, args } = format.decodeCommand(data);
+    const { name, args, fields } = format.decodeCommand(data);
+    // Only state in memory has initial fields. Its commands would do something else here.
+    if (fields !== undefined) throw ofOtherState("log");
     if (name === undefined) {
       this.registry.add(args[0], args[1], index);
       return format.encodeReturned(undefined);

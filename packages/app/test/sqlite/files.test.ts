@@ -26,6 +26,7 @@ import { smallBuffers } from "../../../node/test/small-buffers.ts";
 import { until } from "../../../node/test/until.ts";
 import { startReplica } from "../../src/replica/start.ts";
 import { Connection } from "../../src/sqlite/connection.ts";
+import { replicated } from "../../src/typed/replicated.ts";
 import { anySql, notesTable } from "./databases.ts";
 
 const notes = anySql(notesTable);
@@ -245,3 +246,36 @@ longTest("the -wal file stays small under a steady load", async () => {
   // The commands have written about 250 MB of pages.
   expect(statSync(join(folderOf(1), "0.sqlite-wal")).size).toBeLessThan(100e6);
 });
+
+longTest.for([
+  [1, "log"],
+  [3, "log"],
+  [3, "snapshot"],
+] as const)(
+  "%i replicas refuse the %s of state in memory, and can go back to it",
+  async ([count, what]) => {
+    const { start } = await groupOf(count);
+    const ids = [1, 2, 3].slice(0, count);
+    const stateMachine = replicated({
+      initial: () => ({ count: 0 }),
+      commands: { write: (state) => ++state.count },
+    });
+    async function countOnce(): Promise<number> {
+      const all = await Promise.all(ids.map((id) => start(id, { stateMachine })));
+      const counts = await Promise.all(all.map(({ replica }) => stateMachine.on(replica).write()));
+      if (what === "snapshot") await Promise.all(all.map(({ replica }) => replica.snapshot()));
+      await Promise.all(all.map(({ replica }) => replica.close()));
+      return Math.max(...counts);
+    }
+    await countOnce();
+    const refusalOf = async (id: number): Promise<unknown> => {
+      const { replica, db } = await start(id);
+      return db.write(insert, "a").finally(() => replica.close().catch(() => {}));
+    };
+    const refusals = await Promise.all(ids.map((id) => refusalOf(id).catch(String)));
+    expect(refusals).toContainEqual(
+      expect.stringContaining(`the ${what} of this group is not of a SQLite database`),
+    );
+    expect(await countOnce()).toBe(2 * count);
+  },
+);

@@ -45,8 +45,8 @@ export class StepRunner {
       scope.retry(() => call({ timeoutMs: scope.leftMs }), { firstMs: 20, longestMs: 500 });
     try {
       const query: NewFieldsQuery = { kind: "new-fields", isForSteps: true };
-      const ask = (left: object) => this.#replica.read(query, { ...left, consistency: "local" });
-      this.#doneCount ??= Number((await persist(ask)).answer);
+      // The read waits for the whole log, so no step is added to one that this replica cannot apply.
+      this.#doneCount ??= Number((await persist((left) => this.#replica.read(query, left))).answer);
       for (const step of this.#steps.slice(this.#doneCount)) {
         const command = encodeTypedCommand({ ...step, fields: undefined });
         const { result } = await persist((left) => this.#replica.propose(command, left));
