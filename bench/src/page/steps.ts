@@ -29,5 +29,6 @@ export const steps: Readonly<Record<string, Step>> = {
     peers: etcdPeers,
   },
   zones: { args: "--network --only three-zones,three-regions,store", minutes: 1.7 },
+  sqlite: { args: "--sqlite", minutes: 1.7 },
   hosts: { args: "--hosts", minutes: 1.1 },
 };

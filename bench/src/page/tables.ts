@@ -140,6 +140,10 @@ export const tables: Readonly<Record<string, Table>> = {
     ],
     "own thread",
   ),
+  sqlite: beside("rows of 1 KiB", [
+    ["64 callers", "sqlite/64 callers: rate"],
+    ["one caller", "sqlite/one caller: rate"],
+  ]),
   etcd: beside("", [
     ["puts, one client", "etcd/puts, 1 at"],
     ["puts, 256 clients", "etcd/puts, 256 at"],

@@ -28,7 +28,7 @@ export const hashicorp: Peer = {
 
 /** The systems that are compared with the whole product. */
 export const wholePeers: readonly Peer[] = [
-  { name: "openraft 0.10.0-alpha.37", build: rustProgram("whole-openraft") },
+  { name: "openraft 0.10.2", build: rustProgram("whole-openraft") },
   hashicorp,
   { name: "dragonboat 4.0.0-20250723", build: goProgram("whole-dragonboat") },
 ];

@@ -80,7 +80,10 @@ export async function compareInTurns(
     }));
     return pairedFigure(what, at(results, 0), results.slice(1));
   };
-  const rate = figureOf({ name, unit: "/s", better: "more" }, (turn) => turn.count / turn.seconds);
+  const rate = figureOf(
+    { name: `${name}: rate`, unit: "/s", better: "more" },
+    (turn) => turn.count / turn.seconds,
+  );
   const cost = figureOf(
     { name: `${name}: processor for each`, unit: "µs", better: "less" },
     (turn) => (1e6 * turn.processorSeconds) / turn.count,

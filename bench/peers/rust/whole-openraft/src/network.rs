@@ -15,8 +15,8 @@ use openraft::network::{
     RaftNetworkFactory,
 };
 use openraft::raft::{
-    AppendEntriesRequest, SnapshotResponse, StreamAppendResult, TransferLeaderRequest,
-    TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, StreamAppendResult,
+    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::type_config::alias::{SnapshotOf, VoteOf};
 use serde::Serialize;
@@ -34,7 +34,7 @@ const VOTES: u8 = 2;
 const FRAME_MAX: usize = 256 << 20;
 
 type Failure = RPCError<Types>;
-type Answers<'s> = BoxStream<'s, Result<StreamAppendResult<Types>, Failure>>;
+type Answers<'s> = BoxStream<'s, Result<AppendResult<Types>, Failure>>;
 
 struct Connection {
     reader: BufReader<OwnedReadHalf>,
@@ -171,16 +171,13 @@ where
 /// The next answer. After the last one the connection is idle again.
 async fn answer(
     exchange: Option<Exchange<'_>>,
-) -> Option<(
-    Result<StreamAppendResult<Types>, Failure>,
-    Option<Exchange<'_>>,
-)> {
+) -> Option<(Result<AppendResult<Types>, Failure>, Option<Exchange<'_>>)> {
     let mut exchange = exchange?;
     if exchange.expected.recv().await.is_some() {
         return match read_frame::<StreamAppendResult<Types>>(&mut exchange.reader).await {
             // The other side ends the connection after it refused an append.
-            Ok(Err(refusal)) => Some((Ok(Err(refusal)), None)),
-            Ok(taken) => Some((Ok(taken), Some(exchange))),
+            Ok(Err(refusal)) => Some((Ok(Err(refusal.into())), None)),
+            Ok(Ok(taken)) => Some((Ok(Ok(taken)), Some(exchange))),
             Err(error) => Some((Err(unreachable(error)), None)),
         };
     }
@@ -297,6 +294,8 @@ async fn serve_one(raft: Raft, socket: TcpStream) -> io::Result<()> {
         });
         let mut answers = Box::pin(raft.stream_append(requests));
         while let Some(Ok(answer)) = answers.next().await {
+            // This drops the hint of a conflict, which no measured load causes.
+            let answer: StreamAppendResult<Types> = answer.map_err(Into::into);
             write_frame(&mut writer, &answer).await?;
             if answer.is_err() {
                 break;
