@@ -37,7 +37,7 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   "store-front":
     /packages\/(store\/src\/(model\/|group\/activities|watches\/(budget|queue))|coordinate\/src\/(?!assembly|index|link|remote))/,
   store: /packages\/((store|coordinate)\/src\/|typed\/src\/values\/)/,
-  typed: /packages\/typed\/src\//,
+  typed: /packages\/(typed\/src\/|server\/src\/typed\/options\.)/,
   // What a server of HTTP needs of the adapters, and then what a client needs.
   "node-http": /node\/src\/(addresses\/rebinding|tls\/common-name)/,
   "node-clients":
@@ -61,7 +61,7 @@ export const commonJsChunks: readonly CodeSplittingGroup[] = chunksOf({
   host: /packages\/(host\/src\/|node\/src\/host\/(?!group-backups))/,
   // The main entry point needs these, and must not load HTTP for them.
   "before-http":
-    /client\/src\/(?!typed)\w+\/(loopback|relay|user|tls|renewal|connect|dir)\.|server\/src\/(http\/.*tokens|typed\/options)\./,
+    /client\/src\/(?!typed)\w+\/(loopback|relay|user|tls|renewal|connect|dir)\.|server\/src\/http\/.*tokens\./,
   overview: /packages\/server\/src\/overview\//,
   client: /packages\/client\/src\/(index|(calls|api)\/(?!directory|store\/(?!result)))/,
   "store-client": /packages\/client\/src\/(api\/)?store\/(?!connect)/,

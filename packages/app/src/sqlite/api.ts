@@ -1,4 +1,6 @@
 // What the commands and queries of `replicatedSqlite` see.
+import { recognizeCopies } from "@quorate/core";
+
 /** A value that a statement returns. An integer is a `bigint` only if a `number` cannot hold it. */
 export type SqlValue = null | number | bigint | string | Uint8Array;
 
@@ -27,6 +29,10 @@ export interface SqlWriter extends SqlReader {
 
 /** What a statement throws if SQLite or Quorate refuses it. Every replica throws it for the same statement. */
 export class SqliteError extends Error {
+  static {
+    recognizeCopies(this, "SqliteError");
+  }
+
   override readonly name = "SqliteError";
   /** SQLite's extended result code, such as 275 for a failed `CHECK`, or 2067 for a duplicate in a `UNIQUE` column. */
   readonly errcode: number;

@@ -13,6 +13,7 @@ export interface Reference {
   readonly key: string;
 }
 
+/** The columns of all foreign keys. */
 export function referencesOf(database: DatabaseSync): Reference[] {
   const sql = `
     SELECT lower(name) AS child, lower("table") AS parent, json_array(name, "table", seq, "from", "to") AS key
