@@ -1,6 +1,6 @@
-// What a host says about a copy whose files are damaged, and that its steps work.
+// What a host says about a copy whose files are damaged, and what it does about it.
 import { existsSync } from "node:fs";
-import { readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Host } from "@quorate/host";
 import { expect, onTestFinished, test } from "vitest";
@@ -49,24 +49,14 @@ async function threeHosts() {
 
 const failureOf = (host: Host) => host.explain().find(({ code }) => code === "replica_failed");
 
-test("deleting the folder that the warning and the finding name mends a corrupt copy", async () => {
+test("a host warns of a corrupt copy, and replaces it without a restart", async () => {
   const { hosts, root, start, damage, warningOf } = await threeHosts();
   await hosts[2].close();
   await damage(3, "group-1-3");
-  const sick = await start(3);
-  const steps =
-    /Stop host 3, delete the folder (\S+) in its data directory, and start the host again/;
-  await until("the finding has the steps", () => steps.test(failureOf(sick)?.remedy ?? ""));
-  const finding = failureOf(sick);
-  await until("the warning has come", () => warningOf(3) !== undefined);
-  expect(finding).toMatchObject({ groups: ["acme"], subject: "corrupt" });
-  expect(JSON.stringify(finding) + warningOf(3)).not.toMatch(/replace this|new id/);
-  await until("the host is ready", () => sick.inspector.isReady(false));
-
-  await sick.close();
-  const [, folder = "none"] = steps.exec(finding?.remedy ?? "") ?? [];
-  await rm(join(root, "3", folder), { recursive: true });
   const mended = await start(3);
+  await until("the warning has come", () => warningOf(3) !== undefined);
+  expect(warningOf(3)).toContain("Host 3 gets the data from them");
+  await until("the folder is gone", () => !existsSync(join(root, "3", "host-logs", "group-1-3")));
   const all = [hosts[0], hosts[1], mended];
   await until("no host has a finding", () => all.every((host) => host.explain().length === 0));
   expect(mended.status().groups[0]).toMatchObject({ state: "running", hosts: [1, 2, 3] });
