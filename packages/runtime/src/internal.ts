@@ -142,7 +142,7 @@ export {
   type StateMachineMaker,
 } from "./options/state-machine.ts";
 export { applyAsPromised } from "./state/lent-commands.ts";
-export { Envelope, stampOf } from "./sessions/command.ts";
+export { Envelope, hasSessionHead, stampOf } from "./sessions/command.ts";
 export { decodeSessionRecord, encodeSessionRecord } from "./sessions/records.ts";
 export { SequenceWindow } from "./sessions/sequence-window.ts";
 export { idempotencyKeyOf, onceTtlMs, outcomeOfNamed, proposeWithKey } from "./sessions/once.ts";

@@ -6,6 +6,7 @@ import {
   type DurableSnapshots,
   type DurableStateMachine,
   exactlyOnce,
+  hasSessionHead,
   machineFolders,
   type StateMachine,
   withRegistry,
@@ -35,8 +36,6 @@ import { errcodeOf } from "./rules.ts";
 const slowMs = 500;
 /** The name of a step in the log, with its number. */
 const stepName = /^step (\d+) of the schema \([0-9a-f]+\)$/;
-/** The first byte of a command that belongs to a session or has a key. */
-const sessionMark = 0xff;
 /** SQLite's result code for a file that is no database. */
 const notADatabase = 26;
 
@@ -103,7 +102,7 @@ function ofOtherState(what: string): RaftError {
 }
 
 function isOfSession(entry: Entry | undefined): boolean {
-  return entry?.data[0] === sessionMark;
+  return entry !== undefined && hasSessionHead(entry.data);
 }
 
 /**
