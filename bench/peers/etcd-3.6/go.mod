@@ -2,11 +2,7 @@ module quorate.test/etcd
 
 go 1.27.0
 
-require (
-	go.etcd.io/etcd/client/v3 v3.6.17
-	go.etcd.io/etcd/server/v3 v3.6.17
-	go.uber.org/zap v1.28.0
-)
+require go.etcd.io/etcd/server/v3 v3.6.17
 
 require (
 	github.com/beorn7/perks v1.0.1 // indirect
@@ -46,6 +42,7 @@ require (
 	go.etcd.io/bbolt v1.4.3 // indirect
 	go.etcd.io/etcd/api/v3 v3.6.17 // indirect
 	go.etcd.io/etcd/client/pkg/v3 v3.6.17 // indirect
+	go.etcd.io/etcd/client/v3 v3.6.17 // indirect
 	go.etcd.io/etcd/pkg/v3 v3.6.17 // indirect
 	go.etcd.io/raft/v3 v3.6.0 // indirect
 	go.opentelemetry.io/auto/sdk v1.2.1 // indirect
@@ -58,6 +55,7 @@ require (
 	go.opentelemetry.io/otel/trace v1.45.0 // indirect
 	go.opentelemetry.io/proto/otlp v1.11.0 // indirect
 	go.uber.org/multierr v1.11.0 // indirect
+	go.uber.org/zap v1.28.0 // indirect
 	golang.org/x/crypto v0.58.0 // indirect
 	golang.org/x/net v0.62.0 // indirect
 	golang.org/x/sys v0.49.0 // indirect

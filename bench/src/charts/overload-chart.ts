@@ -9,7 +9,7 @@ export function overloadChart(report: Report): Card | undefined {
     const [, system] = /^link,(store|etcd),leader,[^,]+$/.exec(row) ?? [];
     if (system === undefined) return [];
     return {
-      system: system === "store" ? "Quorate" : "etcd 3.6",
+      system: system === "store" ? "Quorate" : "etcd 3.7",
       offered: figures.get(chartedNames.offered)?.value ?? 0,
       succeeded: figures.get(chartedNames.succeeded)?.value ?? 0,
     };
@@ -17,7 +17,7 @@ export function overloadChart(report: Report): Card | undefined {
   if (values.length === 0) return undefined;
   const offeredMax = Math.max(1, ...values.map(({ offered }) => Math.round(offered)));
   const best = [0, 1, offeredMax].map((offered) => ({ offered, succeeded: Math.min(1, offered) }));
-  const bySystem = { field: "system", scale: { domain: ["Quorate", "etcd 3.6"] } };
+  const bySystem = { field: "system", scale: { domain: ["Quorate", "etcd 3.7"] } };
   return {
     title: "Puts that succeed on a narrow link, by offered load",
     notes: [

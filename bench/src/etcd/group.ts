@@ -6,11 +6,11 @@ import { freePorts } from "quorate/testing";
 import { ProcessGroup, type Subprocess } from "@quorate/scripts/processes";
 import type { PeerBuild, PeerProgram } from "../peers/peer-builds.ts";
 
-/** The real etcd. */
+/** The latest release of etcd. */
 export const etcdBuild: PeerBuild = {
-  folder: "etcd-3.6",
-  command: ["go", "build", "-p", "1", "-o", "../dist/go/etcd-3.6", "."],
-  program: "dist/go/etcd-3.6",
+  folder: "go",
+  command: ["go", "build", "-p", "1", "-o", "../dist/go/etcd", "go.etcd.io/etcd/server/v3"],
+  program: "dist/go/etcd",
 };
 
 /** `quorate etcd`, from the bundle. */

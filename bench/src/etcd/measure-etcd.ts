@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import type { Figure } from "../figure.ts";
-import { buildPeers, type Peer, type PeerBuild, type PeerProgram } from "../peers/peer-builds.ts";
+import { buildPeers, goProgram, type Peer, type PeerProgram } from "../peers/peer-builds.ts";
 import { figureBeside, type PeerFigures, type Sampled } from "../peers/peer-figures.ts";
 import { residentBytesOf } from "../process-memory.ts";
 import { reportShare } from "../progress.ts";
@@ -45,16 +45,10 @@ const settings: readonly (Setting & { readonly title: string })[] = [
   { work: "watch", title: "from a put to its event at a follower", clients: 1 },
 ];
 
-const clientBuild: PeerBuild = {
-  folder: etcdBuild.folder,
-  command: ["go", "build", "-p", "1", "-o", "../dist/go/etcd-load", "./load"],
-  program: "dist/go/etcd-load",
-};
-
 /** The programs that the comparison needs. */
 export const etcdPeers: readonly Peer[] = [
-  { name: "etcd 3.6", build: etcdBuild },
-  { name: "the Go client", build: clientBuild },
+  { name: "etcd 3.7.5", build: etcdBuild },
+  { name: "the Go client", build: goProgram("etcd-load") },
 ];
 
 /**

@@ -11,8 +11,8 @@
 // No test runs h2spec or Kubernetes' `TestCompact`. h2spec objects that a port without TLS takes an invalid
 // preface for HTTP/1.1. `TestCompact` fails on a slow disk, since it allows 100 ms for two synced writes.
 import { isDeepStrictEqual, parseArgs } from "node:util";
-import { etcdBuild, quorateProgram } from "@quorate/bench/etcd-group";
-import { buildPeers, type PeerProgram } from "@quorate/bench/peer-builds";
+import { quorateProgram } from "@quorate/bench/etcd-group";
+import { buildPeers, type PeerBuild, type PeerProgram } from "@quorate/bench/peer-builds";
 import { Progress } from "@quorate/scripts/progress";
 import { Coverage } from "./coverage.ts";
 import { describe, type Episode, type Plan, runEpisode } from "./episode.ts";
@@ -84,10 +84,12 @@ async function main(): Promise<number> {
 }
 
 async function buildEtcd(): Promise<PeerProgram | undefined> {
-  const { built, missing } = await buildPeers(
-    [{ name: "etcd 3.6", build: etcdBuild }],
-    console.log,
-  );
+  const build: PeerBuild = {
+    folder: "etcd-3.6",
+    command: ["go", "build", "-p", "1", "-o", "../dist/go/etcd-3.6", "."],
+    program: "dist/go/etcd-3.6",
+  };
+  const { built, missing } = await buildPeers([{ name: "etcd 3.6", build }], console.log);
   for (const { name, reason } of missing) console.error(`${name} cannot be built: ${reason}`);
   return built[0]?.program;
 }

@@ -1,4 +1,4 @@
-// Command load is a client of etcd's API that works as hard as it can, and prints what it achieved as a
+// Command etcd-load is a client of etcd's API that works as hard as it can, and prints what it achieved as a
 // line of JSON. It talks to the leader among the endpoints, except that it watches a follower.
 package main
 
