@@ -93,11 +93,13 @@ export async function openSqliteMachine(
   return withRegistry(machine, inner.registry);
 }
 
-function ofOtherState(what: string): RaftError {
+function ofOtherState(what: "log" | "snapshot"): RaftError {
+  const ifSeeded = "If you gave seedDataDir another kind of file, seed a new directory. ";
   return new RaftError(
     "state_machine_failed",
-    `the ${what} of this group is not of a SQLite database: start this node with its former state machine. ` +
-      "To move the data, write it into a SQLite file, and found a new group with that",
+    `the ${what} of this group is not of a SQLite database. ${what === "snapshot" ? ifSeeded : ""}` +
+      "If the group had another state machine, start this node with that one. " +
+      "To move its data, write it into a SQLite file, and found a new group with that",
   );
 }
 

@@ -10,6 +10,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
+import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import {
   backUpReplica,
@@ -183,6 +184,13 @@ longTest("an existing file founds a group, unless commands could not run on it",
   await expect(found("CREATE TABLE notes (text UNIQUE ON CONFLICT ROLLBACK)")).rejects.toThrow(
     "use ABORT",
   );
+});
+
+longTest("a founding file that is no database is refused with the step that mends it", async () => {
+  const { placeOf, start } = await groupOf(1);
+  const content = () => Readable.from([Buffer.from("CREATE TABLE notes (text);\n".repeat(100))]);
+  await seedDataDir({ ...placeOf(1), clusterId: "notes", index: 1, content });
+  await expect(start(1, { clusterId: "notes" })).rejects.toThrow("seed a new directory");
 });
 
 longTest("recovery takes the database along, and a witness needs none", async () => {
