@@ -1,7 +1,7 @@
 // Programs and libraries that only long tests need. Each is installed when it is first needed, and kept
 // until the next `npm ci`.
 import { hash } from "node:crypto";
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { outputOf, run } from "../child.ts";
 import { root } from "../tree.ts";
@@ -89,6 +89,8 @@ export function installed(
     if (existsSync(place)) return place;
     mkdirSync(cache, { recursive: true });
     const folder = mkdtempSync(join(cache, "new-"));
+    // A temporary folder is private, but containers run these programs as another user.
+    chmodSync(folder, 0o755);
     try {
       const kept = await install(folder);
       if (!existsSync(place)) renameSync(kept, place);
