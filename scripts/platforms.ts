@@ -13,8 +13,8 @@ import { chosenStages, summary } from "./stage.ts";
 //   `npm-11` and `npm-12` try upgrades, later installs and dependencies on a folder. They need no build,
 //   since they install a small repository with the package's scripts. `pnpm` and `yarn-1` try the git URL of
 //   the last commit, and a tarball. `older-node` checks that Node.js 24 is refused with a clear message.
-// - `windows` and `macos-branches` imitate those systems on Linux. The first needs Wine (`apt-get install
-//   wine wine64`), and takes Node.js for Windows from the package registry or from `WINDOWS_NODE_BIN`.
+// - `windows` and `macos-branches` imitate those systems on Linux. The first needs Wine 10 (`apt-get install
+//   wine wine64` on Debian 13), and takes Node.js for Windows from the package registry or from `WINDOWS_NODE_BIN`.
 //
 // Runtimes and tools come from the package registry at pinned versions, and stay in node_modules/.cache.
 const stages = chosenStages(platforms, process.argv.slice(2));

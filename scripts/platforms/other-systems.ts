@@ -32,6 +32,9 @@ const longPath = "long-".repeat(20);
 
 /** Tries the project in `folder` with the Node.js of Windows, under Wine. */
 export async function tryWindows(folder: string): Promise<void> {
+  const version = /^wine-(\d+)/m.exec((await run("wine", ["--version"])).output)?.[1];
+  // Under Wine 8, Node.js 26 cannot reserve its memory, and crashes before it runs a program.
+  assert(Number(version) >= 10, "this check needs Wine 10 or newer on the PATH, as Debian 13 has");
   const env = {
     WINEPREFIX: join(folder, "wine"),
     WINEDEBUG: "-all",
