@@ -24,6 +24,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import { temporaryDirectory } from "../../../node/test/processes.ts";
 import { smallBuffers } from "../../../node/test/small-buffers.ts";
+import { untilLogsAreKnown } from "../../../node/test/known-logs.ts";
 import { until } from "../../../node/test/until.ts";
 import { startReplica } from "../../src/replica/start.ts";
 import { Connection } from "../../src/sqlite/connection.ts";
@@ -78,6 +79,7 @@ longTest(
       start(2, checked),
       start(3, checked),
     ]);
+    await untilLogsAreKnown(first.replica);
     await third.db.write(insert, "early");
     await third.replica.close();
     await notes.on(first.replica, { idempotencyKey: "k" }).write(insert, "once");
@@ -197,6 +199,7 @@ longTest("recovery takes the database along, and a witness needs none", async ()
   const { root, placeOf, start } = await groupOf(3);
   const witness = { witness: true, stateMachine: undefined };
   const all = await Promise.all([start(1), start(2), start(3, witness)]);
+  await untilLogsAreKnown(all[0].replica);
   await all[0].db.write(insert, "a");
   await all[1].replica.close();
   await all[0].db.write(insert, "b");

@@ -7,6 +7,7 @@ import { freePorts, recoverGroups, recoverReplica, restoreGroup } from "@quorate
 import type { NewStateMachine } from "@quorate/runtime";
 import { expect, onTestFinished, test } from "vitest";
 import { longTest } from "../../../../scripts/suite/effort.ts";
+import { untilLogsAreKnown } from "../../../node/test/known-logs.ts";
 import { temporaryDirectory } from "../../../node/test/processes.ts";
 import { smallBuffers } from "../../../node/test/small-buffers.ts";
 import { until } from "../../../node/test/until.ts";
@@ -86,6 +87,7 @@ longTest("recoverReplica takes the folder along", async () => {
   const options = { ...limits, cluster, stateMachine: fileCounter, onError() {} };
   const start = (id: number) => startReplica({ ...options, id, dataDir: join(root, `${id}`) });
   const [first, second] = await Promise.all([start(1), start(2)]);
+  await untilLogsAreKnown(first);
   await first.propose("");
   await first.read(undefined);
   await first.snapshot();
@@ -112,6 +114,7 @@ async function hostsWith(count: number, names: readonly string[]) {
   const hosts = await Promise.all(Object.keys(cluster).map((id) => start(Number(id))));
   for (const name of names) {
     const copies = await Promise.all(hosts.map((host) => host.replica(name, { create: true })));
+    await Promise.all(copies.map(untilLogsAreKnown));
     await copies[0]?.propose("");
     for (const copy of copies) await copy.read(undefined).then(() => copy.snapshot());
     await copies[0]?.propose("");
