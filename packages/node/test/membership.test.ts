@@ -9,6 +9,7 @@ import type { RefusedConnection } from "../src/network/handshake.ts";
 import { startMember } from "../src/replica/start.ts";
 import type { StartOptions } from "../src/replica/options.ts";
 import { elect, steady } from "./elections.ts";
+import { untilLogsAreKnown } from "./known-logs.ts";
 import { temporaryDirectory } from "./processes.ts";
 import { freeAddresses } from "./tcp-nodes.ts";
 import { until } from "./until.ts";
@@ -198,10 +199,7 @@ longTest(
   "a node that lost its disk is refused with the remedy, which brings a new one in",
   async () => {
     const group = await newGroup();
-    await until("the group knows all logs", () => {
-      const { members } = group.replicas.get(1)?.members.list() ?? { members: [] };
-      return members.every(({ incarnation }) => incarnation !== undefined);
-    });
+    await Promise.all(group.replicas.values().map(untilLogsAreKnown));
     // All are restarted, so that none remembers the log of node 3 but from what the group knows.
     for (const id of [1, 2, 3]) await group.stop(id);
     await rm(group.dataDir(3), { recursive: true });
