@@ -1,5 +1,5 @@
 import { constants, DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
-import { messageOf, RaftError, shown } from "@quorate/core";
+import { messageOf, type RaftError, shown } from "@quorate/core";
 import { put } from "@quorate/typed";
 import { SqliteError, type SqlValue, type SqlWriter } from "./api.ts";
 import {
@@ -9,11 +9,11 @@ import {
   tablesWhere,
   unguardRowids,
 } from "./contents.ts";
+import { errcodeOf, faultIn } from "./faults.ts";
 import {
   type Author,
   checkedWordsOf,
   checkStatement,
-  errcodeOf,
   isAllowed,
   replaceDateFunctions,
 } from "./rules.ts";
@@ -224,8 +224,7 @@ export class Connection {
       const isCommon =
         errcode === undefined || errcode === wrongFtsCommand || commonCodes.has(errcode & 0xff);
       if (!isCommon || (this.#author !== "query" && !this.database.isTransaction)) {
-        const reason = `SQLite has failed in ${String(this.database.location())}: ${messageOf(error)}`;
-        throw (this.#fault = new RaftError("storage_failed", reason, { cause: error }));
+        throw (this.#fault = faultIn(String(this.database.location()), error));
       }
       if (errcode === undefined || error instanceof SqliteError) throw error;
       const message = messageOf(error);

@@ -7,7 +7,7 @@ import { isGone, NodeDisk, UnfakedClock } from "@quorate/node";
 import { allEnded, type PinnedState, Scope } from "@quorate/runtime";
 import { checkpoint } from "./checkpoints.ts";
 import { Connection } from "./connection.ts";
-import { errcodeOf } from "./rules.ts";
+import { faultIn } from "./faults.ts";
 
 /** A checkpoint begins when the `-wal` file has this many pages, and commands wait for one of this many at most. */
 const pageCounts = { due: 4000, few: 500 };
@@ -15,8 +15,6 @@ const pageCounts = { due: 4000, few: 500 };
 const passCountMax = 3;
 /** How long commands wait for that last checkpoint, in milliseconds. The thread may be busy with other databases. */
 const holdMsMax = 500;
-/** SQLite's result codes for a file that is damaged, and for one that is no database. */
-const damageCodes: readonly number[] = [11, 26];
 
 /** Commits are not synced, since the log can repeat them. Unlike `OFF`, this never leaves a damaged file. */
 const settings = `
@@ -202,10 +200,7 @@ export class DatabaseFiles {
       return connection;
     } catch (cause) {
       connection?.database.close();
-      const code = damageCodes.includes((errcodeOf(cause) ?? 0) & 0xff)
-        ? "corrupt"
-        : "storage_failed";
-      throw new RaftError(code, `${this.#path()} cannot be opened: ${messageOf(cause)}`, { cause });
+      throw faultIn(this.#path(), cause);
     }
   }
 

@@ -29,8 +29,8 @@ import {
 import { crc32c } from "@quorate/wire";
 import type { Connection } from "./connection.ts";
 import { checkContents } from "./contents.ts";
+import { errcodeOf } from "./faults.ts";
 import { DatabaseFiles } from "./files.ts";
-import { errcodeOf } from "./rules.ts";
 
 /** A function that blocks the event loop for this many milliseconds causes a warning. */
 const slowMs = 500;

@@ -1,7 +1,7 @@
 // Which SQL may run. What is refused could end the transaction of a batch, or differ between replicas.
 import { constants, DatabaseSync, type SQLOutputValue, type StatementSync } from "node:sqlite";
-import { isError } from "@quorate/core";
 import { SqliteError } from "./api.ts";
+import { errcodeOf } from "./faults.ts";
 
 /** Whose statements a connection is running. Quorate's own may do anything. */
 export type Author = "own" | "step" | "command" | "query";
@@ -131,11 +131,6 @@ export function checkStatement(words: string, valueCount: number): void {
   throw refusal(
     "write each value as ${value}, outside quotes and comments, and use no other parameters",
   );
-}
-
-/** SQLite's extended result code, if `error` has one. */
-export function errcodeOf(error: unknown): number | undefined {
-  return isError(error) && "errcode" in error ? Number(error.errcode) : undefined;
 }
 
 /** The error for SQL that Quorate refuses. */

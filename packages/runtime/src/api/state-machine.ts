@@ -169,11 +169,42 @@ export interface DurableSnapshots {
    */
   pin(): Promise<PinnedState>;
   /**
+   * Is called instead of `pin` for a backup, which may be rid of deleted data at the price of a copy.
+   *
+   * @internal
+   */
+  readonly pinForBackup?: (() => Promise<PinnedState>) | undefined;
+  /**
+   * Takes the state of another replica as it arrives, so that it need not be stored twice.
+   *
+   * @internal
+   */
+  readonly inbox?: SnapshotInbox | undefined;
+  /**
    * Replaces the state with the one in `chunks`, as `MemorySnapshots.restore` does, except that
    * `appliedIndex` may be called meanwhile. When the promise resolves, the new state must be
    * durable together with `index`, which `appliedIndex` returns from then on.
    */
   restore(chunks: AsyncIterable<Uint8Array>, index: LogIndex): Promise<void>;
+}
+
+/**
+ * Where a durable state machine keeps a state that it has received, beside its present one.
+ *
+ * @internal
+ */
+export interface SnapshotInbox {
+  /**
+   * Keeps the state in `chunks`, which is that after the entry at `index`, and resolves once it is checked and
+   * durable. The present state does not change. If this rejects, nothing of the new state is left.
+   */
+  store(chunks: AsyncIterable<Uint8Array>, index: LogIndex): Promise<void>;
+  /** Whether the state at `index` is kept, also from before a restart. */
+  has(index: LogIndex): Promise<boolean>;
+  /** Does what `restore` does, with the state that is kept for `index`. */
+  restore(index: LogIndex): Promise<void>;
+  /** Removes all states that are kept, except that at `index`. */
+  keepOnly(index: LogIndex): Promise<void>;
 }
 
 /**
@@ -250,6 +281,7 @@ export function withRestore(
     kind: "durable",
     appliedIndex: () => snapshots.appliedIndex(),
     pin: () => snapshots.pin(),
+    pinForBackup: snapshots.pinForBackup,
     restore,
   };
 }

@@ -10,7 +10,9 @@ export type Subcode =
   /** With `busy`: the leader takes no new idempotency key for now. Other commands are not affected. */
   | "no_key_space"
   /** With `snapshot_failed`: a durable state machine lacks entries that the log no longer has. */
-  | "state_lost";
+  | "state_lost"
+  /** With `corrupt`, from any function of a state machine: its files are damaged, so its replica must stop. */
+  | "state_damaged";
 
 /** All instances of the library that a process has loaded use the same key. */
 const key: unique symbol = Symbol.for("quorate.subcode");

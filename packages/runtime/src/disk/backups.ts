@@ -210,7 +210,7 @@ export class Backups {
       id: newSnapshotId(options.random),
       external: false,
     };
-    const pinned = await orFailed(() => snapshots.pin());
+    const pinned = await orFailed(() => snapshots.pinForBackup?.() ?? snapshots.pin());
     this.#isPinned = true;
     return { metadata, chunks: chunksOf(pinned), release: () => orFailed(() => pinned.release()) };
   }
