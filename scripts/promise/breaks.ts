@@ -12,10 +12,4 @@ export interface Break {
 }
 
 /** An entry that is not needed fails the long test. `npm run release` empties this list. */
-export const breaks: readonly Break[] = [
-  {
-    program: "docs/guides/groups.md:81",
-    changelog: "Pass `create: true` wherever `host.replica` is meant to create a group.",
-    edit: ['"acme", options)', '"acme", { ...options, create: true })'],
-  },
-];
+export const breaks: readonly Break[] = [];

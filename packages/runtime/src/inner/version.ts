@@ -1,2 +1,2 @@
 /** The version of this package, as in its package.json. */
-export const version = "0.11.0";
+export const version = "0.12.0";
