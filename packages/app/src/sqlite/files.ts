@@ -1,13 +1,14 @@
 import { accessSync, createReadStream } from "node:fs";
-import { open, readdir, rename, rm, writeFile } from "node:fs/promises";
+import { open, readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { backup, DatabaseSync } from "node:sqlite";
-import { ignoreError, messageOf, RaftError } from "@quorate/core";
+import { ignoreError, type LogIndex, messageOf, RaftError } from "@quorate/core";
 import { isGone, NodeDisk, UnfakedClock } from "@quorate/node";
 import { allEnded, type PinnedState, Scope } from "@quorate/runtime";
 import { checkpoint } from "./checkpoints.ts";
 import { Connection } from "./connection.ts";
 import { faultIn } from "./faults.ts";
+import { Inbox } from "./inbox.ts";
 
 /** A checkpoint begins when the `-wal` file has this many pages, and commands wait for one of this many at most. */
 const pageCounts = { due: 4000, few: 500 };
@@ -30,6 +31,7 @@ const settings = `
 export class DatabaseFiles {
   /** Is pending while commands must wait for a checkpoint. */
   hold: Promise<unknown> | undefined;
+  readonly inbox: Inbox;
   readonly #dir: string;
   #number: number;
   #connection: Connection;
@@ -53,6 +55,7 @@ export class DatabaseFiles {
 
   private constructor(dir: string, number: number) {
     this.#dir = dir;
+    this.inbox = new Inbox(dir);
     this.#number = number;
     this.#connection = this.#connect();
   }
@@ -61,6 +64,21 @@ export class DatabaseFiles {
   get connection(): Connection {
     if (this.#failure !== undefined) throw this.#failure;
     return this.#connection;
+  }
+
+  /** Roughly how much memory the connection takes, with its cache of pages. */
+  get memoryBytes(): number {
+    return 0;
+  }
+
+  /** The digest of the contents at this call, or undefined if the scan cannot begin. */
+  async digest(): Promise<Uint8Array | undefined> {
+    return undefined;
+  }
+
+  /** Pins the state for a backup. */
+  pinForBackup(): Promise<PinnedState> {
+    return this.pin();
   }
 
   isDeleted(): Promise<boolean> {
@@ -90,7 +108,7 @@ export class DatabaseFiles {
   }
 
   /** Begins a read transaction. The state is copied into a file when it is first read, on a thread of the pool. */
-  pin(): PinnedState {
+  async pin(): Promise<PinnedState> {
     // SQLite would create an empty file, which would pass for the state.
     for (const ending of ["", "-wal"]) accessSync(this.#path() + ending);
     const reader = new DatabaseSync(this.#path(), { readOnly: true, timeout: 1000 });
@@ -130,20 +148,13 @@ export class DatabaseFiles {
     chunks: AsyncIterable<Uint8Array>,
     adapt: (incoming: Connection) => void,
   ): Promise<void> {
-    const path = join(this.#dir, "incoming");
-    await Promise.all(
-      ["", "-journal", "-wal", "-shm"].map((ending) => rm(path + ending, { force: true })),
-    );
-    // The flag syncs each chunk. One sync of gigabytes at the end would hold up the syncs of the log.
-    await writeFile(path, chunks, { flag: "as", mode: 0o600 });
-    const incoming = new Connection(path);
-    try {
-      incoming.database.exec("PRAGMA fullfsync = ON; PRAGMA journal_mode = DELETE; BEGIN");
-      adapt(incoming);
-      incoming.database.exec("COMMIT");
-    } finally {
-      incoming.database.close();
-    }
+    await this.inbox.store(chunks, 0, adapt);
+    await this.replaceFromInbox(0);
+  }
+
+  /** Replaces the database with the one that the inbox keeps for `index`. */
+  async replaceFromInbox(index: LogIndex): Promise<void> {
+    const path = this.inbox.pathOf(index);
     await this.#checkpointing;
     await rename(path, this.#path(this.#number + 1));
     await new NodeDisk(this.#dir).syncDirectory();

@@ -103,6 +103,11 @@ function ofOtherState(what: "log" | "snapshot"): RaftError {
   );
 }
 
+/** Throws `error`, or a clearer one if the state that has arrived is no database. */
+function refuseOther(error: unknown): never {
+  throw errcodeOf(error) === notADatabase ? ofOtherState("snapshot") : error;
+}
+
 function isOfSession(entry: Entry | undefined): boolean {
   return entry !== undefined && hasSessionHead(entry.data);
 }
@@ -131,14 +136,23 @@ class SqliteMachine
       await this.#files.sync();
       return index;
     },
-    pin: async () => this.#files.pin(),
+    pin: () => this.#files.pin(),
+    pinForBackup: () => this.#files.pinForBackup(),
     restore: async (chunks, index) => {
-      await this.#files
-        .replace(chunks, (incoming) => adopt(incoming, index))
-        .catch((error: unknown) => {
-          throw errcodeOf(error) === notADatabase ? ofOtherState("snapshot") : error;
-        });
+      await this.#files.replace(chunks, (incoming) => adopt(incoming, index)).catch(refuseOther);
       this.load();
+    },
+    inbox: {
+      store: (chunks, index) =>
+        this.#files.inbox
+          .store(chunks, index, (incoming) => adopt(incoming, index))
+          .catch(refuseOther),
+      has: (index) => this.#files.inbox.has(index),
+      restore: async (index) => {
+        await this.#files.replaceFromInbox(index);
+        this.load();
+      },
+      keepOnly: (index) => this.#files.inbox.keepOnly(index),
     },
   };
 
@@ -215,7 +229,7 @@ class SqliteMachine
   }
 
   memoryBytes(): number {
-    return 0;
+    return this.#files.memoryBytes;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
