@@ -66,7 +66,7 @@ export { RecordedNode } from "./flight/recorded-node.ts";
 export { decodeApplyReport, encodeApplyReport } from "./calls/peer-reports.ts";
 export { decodeHealthQuestion, decodeHealthReport, encodeHealth } from "./health/messages.ts";
 export { DigestBudget } from "./digests/schedule.ts";
-export { inBackground } from "./state/background-digest.ts";
+export { type BackgroundDigest, inBackground } from "./state/background-digest.ts";
 export { ProcessHealth } from "./health/process.ts";
 export { ElectionQueue } from "./leadership/election-queue.ts";
 export { decodeNode, encodeNode } from "./leadership/calls.ts";

@@ -1,9 +1,10 @@
-import { newEntry, type NodeId, RaftError, RaftNode } from "@quorate/core";
+import { at, newEntry, type NodeId, RaftError, RaftNode } from "@quorate/core";
 import { MemoryDisk } from "@quorate/wal/testing";
 import { decodeDigests, encodeDigests, type StateDigest } from "@quorate/wire";
 import { expect, test } from "vitest";
 import { fakeComponents } from "../../test/fake-components.ts";
 import type { ExclusiveTask } from "../state/apply-queue.ts";
+import { inBackground } from "../state/background-digest.ts";
 import { Digests, keptDigestCount } from "./digests.ts";
 import type { ReplicaEvent } from "../api/replica-event.ts";
 
@@ -174,9 +175,20 @@ test("a digest may take its time", async () => {
   expect(digests.status).toMatchObject({ index: 8, agree: [2] });
 });
 
+test("a digest in the background may be skipped, or be there at once", async () => {
+  const given = [Promise.resolve(undefined), Uint8Array.of(0xaa)];
+  const { apply, digests, failures } = newBench(inBackground(() => at(given.splice(0, 1), 0)));
+  await apply(8);
+  expect(digests.status).toBeUndefined();
+  await apply(16);
+  expect(digests.status).toMatchObject({ index: 16, digest: "aa" });
+  expect(failures).toEqual([]);
+});
+
 test.each<[string, () => Uint8Array | Promise<Uint8Array>]>([
   ["throws", () => raise(new Error("no digest"))],
   ["rejects", () => Promise.reject(new Error("no digest"))],
+  ["gives nothing", () => Promise.resolve(undefined as never)],
   ["gives no bytes", () => new Uint8Array(0)],
   ["gives too many", () => new Uint8Array(65)],
 ])("a replica stops whose state machine %s", async (_, digest) => {

@@ -59,6 +59,7 @@ export class DigestTaker {
     const { loop } = this.#components;
     const beganAt = clock.now();
     const onGiven = (given: unknown): void => {
+      if (given === undefined && runsInBackground(stateMachine.digest)) return;
       this.#schedule?.onTaken(index, beganAt, clock.now());
       // Not `slice`: a Buffer's `slice` shares its memory.
       if (isDigest(given)) this.#onTaken({ index, term, digest: new Uint8Array(given) });

@@ -6,6 +6,7 @@ import { expect, test } from "vitest";
 import { longTest, sized } from "../../../../scripts/suite/effort.ts";
 import { Database } from "../../test/database.ts";
 import { bytesOf } from "../../test/journal.ts";
+import { inBackground, runsInBackground } from "../state/background-digest.ts";
 import { encodeSessionCommand, type SessionCommand } from "./command.ts";
 import { exactlyOnce } from "./exactly-once.ts";
 import { sessionCountMax, sessionResultBytesMax, sessionResultCountMax } from "./limits.ts";
@@ -243,4 +244,54 @@ test.each(["memory", "durable"])("%s sessions keep no bytes of a command", async
   }
   const replayed = { kind: "replayed", result: bytesOf("a") };
   expect(results.slice(3).map(decodeSessionResult)).toMatchObject([replayed, replayed]);
+});
+
+/** A database with one session, whose digest runs in the background, and whose records are read slowly. */
+async function slowDatabase() {
+  const log = logOf([open, numbered(1), keyed(1)]);
+  const database = new Database();
+  await exactlyOnce(database).apply(log.slice(0, 2));
+  const expected = await exactlyOnce(database).digest?.();
+  const gate = Promise.withResolvers<void>();
+  const machine = exactlyOnce({
+    snapshots: database.snapshots,
+    apply: database.apply.bind(database),
+    query: () => [],
+    digest: inBackground(async () => database.digest()),
+    sessionRecords: () => gate.promise.then(() => database.sessionRecords()),
+  });
+  return { database, machine, expected, rest: log.slice(2), readRecords: gate.resolve };
+}
+
+test.each(["read", "not yet read"])(
+  "a digest in the background is of the state at its call, if the sessions are %s",
+  async (when) => {
+    const { machine, expected, rest, readRecords } = await slowDatabase();
+    expect(runsInBackground(machine.digest)).toBe(true);
+    if (when === "read") {
+      readRecords();
+      await machine.digest?.();
+    }
+    const [digest, applying] = [machine.digest?.(), machine.apply(rest)];
+    readRecords();
+    await applying;
+    expect(await digest).toEqual(expected);
+    expect(await machine.digest?.()).not.toEqual(expected);
+  },
+);
+
+test("a restore waits until a digest in the background has read the sessions", async () => {
+  const { machine, expected, readRecords } = await slowDatabase();
+  const empty = new Database();
+  const chunks = (await empty.snapshots.pin()).chunks();
+  const [digest, restoring] = [machine.digest?.(), machine.snapshots?.restore(chunks, 9)];
+  readRecords();
+  await restoring;
+  expect(await digest).toEqual(expected);
+  expect(await machine.digest?.()).toEqual(await exactlyOnce(empty).digest?.());
+});
+
+test("a digest that the inner machine skips is skipped", async () => {
+  const skipping = Object.assign(new Database(), { digest: inBackground(async () => undefined) });
+  expect(await exactlyOnce(skipping).digest?.()).toBeUndefined();
 });

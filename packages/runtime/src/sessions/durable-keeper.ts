@@ -1,4 +1,4 @@
-import { at, type Entry } from "@quorate/core";
+import { at, type Entry, ignoreError } from "@quorate/core";
 import {
   type DurableSnapshots,
   type DurableStateMachine,
@@ -27,12 +27,15 @@ export class DurableKeeper implements SessionKeeper {
    * start they may be the remains of an unfinished restore.
    */
   #isCurrent = false;
+  /** The read of the records that is in progress. Nothing may change them until it has ended. */
+  #loading: Promise<void> | undefined;
   table: SessionTable | undefined;
 
   constructor(inner: DurableStateMachine<never, unknown>) {
     const { snapshots } = inner;
     this.#inner = inner;
-    this.snapshots = withRestore(snapshots, (chunks, index) => {
+    this.snapshots = withRestore(snapshots, async (chunks, index) => {
+      if (this.#loading !== undefined) await this.#loading.catch(ignoreError);
       this.table = undefined;
       this.#isCurrent = false;
       return snapshots.restore(chunks, index);
@@ -55,7 +58,12 @@ export class DurableKeeper implements SessionKeeper {
     return this.#isCurrent ? this.#table.summary() : this.#load().then(() => this.#table.summary());
   }
 
-  async #load(): Promise<void> {
+  /** Callers share one read, and continue in the order of their calls. */
+  #load(): Promise<void> {
+    return (this.#loading ??= this.#read().finally(() => (this.#loading = undefined)));
+  }
+
+  async #read(): Promise<void> {
     this.#table.restore(await readSessionRecords(await this.#inner.sessionRecords()));
     this.table = this.#table.table;
     this.#isCurrent = true;

@@ -1,6 +1,10 @@
 import { type Entry, RaftError, recognizeCopies } from "@quorate/core";
 import { crc32c } from "@quorate/wire";
-import { inBackground, runsInBackground } from "../state/background-digest.ts";
+import {
+  type BackgroundDigest,
+  inBackground,
+  runsInBackground,
+} from "../state/background-digest.ts";
 import type { Given } from "../state/results.ts";
 import { decodeSessionCommand } from "./command.ts";
 import { DurableKeeper } from "./durable-keeper.ts";
@@ -94,12 +98,8 @@ export class ExactlyOnce<Query, Answer> implements StateMachine<Query, Answer> {
     this.snapshots = keeper.snapshots;
     if (inner.keepsCommands === false) this.keepsCommands = false;
     const innerDigest = (): Uint8Array | Promise<Uint8Array> => inner.digest?.() ?? nothing;
-    if (runsInBackground(inner.digest) && keeper instanceof MemoryKeeper) {
-      this.digest = inBackground(async () => {
-        // The sessions will have changed by the time that the inner digest is known.
-        const summary = keeper.summary();
-        return combinedDigest(await innerDigest(), summary);
-      });
+    if (runsInBackground(inner.digest)) {
+      this.digest = inBackground(() => this.#digestInBackground(innerDigest));
     } else if (inner.digest !== undefined) this.digest = () => this.#digest(innerDigest());
     if (inner.memoryBytes !== undefined) {
       this.memoryBytes = () => (inner.memoryBytes?.() ?? 0) + keeper.bytes;
@@ -157,6 +157,12 @@ export class ExactlyOnce<Query, Answer> implements StateMachine<Query, Answer> {
     const summary = this.#keeper.summary();
     if (isPromiseLike(summary)) return summary.then((given) => combinedDigest(inner, given));
     return combinedDigest(inner, summary);
+  }
+
+  /** Gives the same bytes as `#digest`, but begins both parts at once, since commands may follow. */
+  async #digestInBackground(innerDigest: BackgroundDigest): Promise<Uint8Array | undefined> {
+    const [inner, summary] = await Promise.all([innerDigest(), this.#keeper.summary()]);
+    return inner && combinedDigest(inner, summary);
   }
 
   /** See `StateMachine`. @internal */

@@ -15,7 +15,10 @@ export interface SessionKeeper {
   readonly table: SessionTable | undefined;
   /** Applies `entries` to the sessions, and their new commands to the inner machine. */
   apply(entries: readonly Entry[]): Given;
-  /** Returns a few bytes that are the same on all replicas with the same sessions. */
+  /**
+   * Returns a few bytes that are the same on all replicas with the same sessions. They describe the sessions at
+   * the time of the call, even if `apply` or `restore` is called while the promise is pending.
+   */
   summary(): Uint8Array | Promise<Uint8Array>;
 }
 
