@@ -8,9 +8,10 @@ export async function startDatabases(seed = 0) {
   const voters = [1, 2, 3];
   const databases = new Map<NodeId, Database>();
   const group = new MemoryGroup(
-    async (process) => {
+    async (process, prepare?: (database: Database) => unknown) => {
       const database = new Database(databases.get(process.id)?.synced);
       databases.set(process.id, database);
+      prepare?.(database);
       const replica = await openReplica({
         ...replicaOptionsOf(process),
         voters,

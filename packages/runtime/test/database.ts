@@ -1,5 +1,6 @@
-import type { Entry, LogIndex } from "@quorate/core";
+import { type Entry, type LogIndex, RaftError } from "@quorate/core";
 import type { DurableBatch, DurableSnapshots, DurableStateMachine } from "@quorate/runtime";
+import { withSubcode } from "../src/api/subcode.ts";
 import { bytesOf, textOf } from "./journal.ts";
 
 /** The contents of a `Database` after a transaction. */
@@ -7,6 +8,11 @@ export interface Contents {
   readonly index: LogIndex;
   readonly commands: readonly string[];
   readonly records: ReadonlyMap<string, Uint8Array>;
+}
+
+/** The error with which a database says that its files are damaged. */
+export function damage(): RaftError {
+  return withSubcode("state_damaged", new RaftError("corrupt", "the database is damaged"));
 }
 
 /** A database with transactions that lists its commands. The result of a command is its place, from 1. */

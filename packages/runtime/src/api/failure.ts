@@ -1,4 +1,5 @@
 import { messageOf, RaftError } from "@quorate/core";
+import { subcodeOf, withSubcode } from "./subcode.ts";
 
 /** The coded error for a failure of a disk, a state machine or a snapshot. */
 export function failureOf(
@@ -8,6 +9,20 @@ export function failureOf(
   if (error instanceof RaftError && error.code === code) return error;
   const message = messageOf(error);
   return new RaftError(code, message, { cause: error });
+}
+
+/** Whether a state machine says with `error` that its files are damaged. */
+export function isStateDamage(error: unknown): error is RaftError {
+  return subcodeOf(error) === "state_damaged";
+}
+
+/** If `error` says so, returns the error with which the replica stops, which adds the remedy. */
+export function damageOf(error: unknown): RaftError | undefined {
+  if (!isStateDamage(error)) return undefined;
+  const reason =
+    `${error.reason}. The log cannot repair it: replace this node by one with a new id and an empty ` +
+    "data directory, or restore a backup if no other member has the state";
+  return withSubcode("state_damaged", new RaftError("corrupt", reason, { cause: error.cause }));
 }
 
 /** The error for a state machine that threw during `work`, such as "applying log index 7". */

@@ -1,6 +1,6 @@
 import type { LogIndex, Term } from "@quorate/core";
 import { digestBytesMax, type StateDigest } from "@quorate/wire";
-import { failureOf } from "../api/failure.ts";
+import { damageOf, failureOf } from "../api/failure.ts";
 import type { StateMachine } from "../api/state-machine.ts";
 import type { ComponentsWith } from "../base/components.ts";
 import { runsInBackground } from "../state/background-digest.ts";
@@ -83,7 +83,8 @@ export class DigestTaker {
   }
 
   #fail(error: unknown): void {
-    if (!this.#isStopped) this.#components.loop.fail(failureOf("state_machine_failed", error));
+    if (this.#isStopped) return;
+    this.#components.loop.fail(damageOf(error) ?? failureOf("state_machine_failed", error));
   }
 }
 

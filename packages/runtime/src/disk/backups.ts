@@ -9,7 +9,6 @@ import { newSnapshotId } from "../snapshots/source.ts";
 import type { CalledMachine } from "../state/apply-queue.ts";
 import { Scope } from "../time/scope.ts";
 import { StopSignal } from "../time/stop-signal.ts";
-import { allEnded } from "../time/all-ended.ts";
 import { closeWaitMs } from "../state/close-wait.ts";
 import type { BackupOptions } from "../inner/replica.ts";
 
@@ -92,10 +91,12 @@ export class Backups {
       this.#running = undefined;
       this.#isPinned = false;
     });
-    this.#running = allEnded([work]);
+    const waiting = scope.wait("the backup", work);
+    // Damage stops the replica even if the caller has given up. A caller that waits gets the error first.
+    this.#running = work.catch((error: unknown) => this.#components.loop.stopIfDamaged(error));
     this.#scope = scope;
     try {
-      return await scope.wait("the backup", work);
+      return await waiting;
     } catch (error) {
       throw this.#overtaken === scope ? overtaken() : error;
     } finally {

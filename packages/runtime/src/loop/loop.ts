@@ -14,7 +14,7 @@ import {
   totalEntryBytes,
 } from "@quorate/core";
 import type { Frame } from "@quorate/wire";
-import { failureOf, machineFailureOf } from "../api/failure.ts";
+import { damageOf, failureOf, machineFailureOf } from "../api/failure.ts";
 import type { Receiver, Timer } from "../api/ports.ts";
 import type { Applied, Replica } from "../api/replica.ts";
 import type { LeadershipEnd, ReplicaStatus } from "../api/status.ts";
@@ -546,7 +546,16 @@ export class ReplicaLoop {
    * was doing, such as "applying log index 7".
    */
   onMachineFailed(error: unknown, work: string): void {
-    this.fail(machineFailureOf(error, work));
+    this.fail(damageOf(error) ?? machineFailureOf(error, work));
+  }
+
+  /**
+   * Stops the replica if `error` says that the files of its state machine are damaged. This is for calls whose
+   * other errors the replica survives.
+   */
+  stopIfDamaged(error: unknown): void {
+    const damage = damageOf(error);
+    if (damage !== undefined) this.fail(damage);
   }
 
   /** Stops the replica, unless it has stopped. */

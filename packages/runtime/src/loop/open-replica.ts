@@ -19,6 +19,7 @@ import {
   type WalStart,
 } from "@quorate/wal";
 import { encodeMembers } from "@quorate/wire";
+import { damageOf } from "../api/failure.ts";
 import { randomUint52 } from "../base/random.ts";
 import { checkWanted } from "../options/abort-signal.ts";
 import { newNode } from "../flight/recorded-node.ts";
@@ -187,7 +188,7 @@ async function open(given: LoopOptions): Promise<Replica<unknown, unknown>> {
     // An abort is reported as such, even if the state machine threw another error when the abort
     // ended its chunks.
     checkWanted(signal);
-    throw error;
+    throw damageOf(error) ?? error;
   }
 }
 

@@ -1,4 +1,5 @@
 import { messageOf, RaftError } from "@quorate/core";
+import { isStateDamage } from "../api/failure.ts";
 
 /** The forms in which a state machine can provide its state. */
 export type SnapshotChunks = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
@@ -80,8 +81,9 @@ export async function orFailed<T>(work: () => T | PromiseLike<T>): Promise<T> {
   }
 }
 
-/** The error for a snapshot that the state machine could not provide. */
+/** The error for a snapshot that the state machine could not provide. Damage keeps its own error. */
 export function snapshotFailed(error: unknown): RaftError {
+  if (isStateDamage(error)) return error;
   return new RaftError("snapshot_failed", `the state machine: ${messageOf(error)}`, {
     cause: error,
   });

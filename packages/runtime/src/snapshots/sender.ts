@@ -242,6 +242,8 @@ export class SnapshotSender {
       return;
     }
     const failure = asFailure(ending.error);
+    this.#components.loop.stopIfDamaged(failure);
+    if (this.#isStopped) return;
     const pauseMs = task.fail(failure, this.#components.options.snapshotRetryMs, () =>
       this.#needsSnapshot(peer),
     );
@@ -275,6 +277,7 @@ export class SnapshotSender {
       task.clear();
     } catch (error) {
       task.fail(asFailure(error));
+      this.#components.loop.stopIfDamaged(error);
     }
   }
 

@@ -16,7 +16,7 @@ import {
 import { isPassingDiskError, type SnapshotStore, type StoredSnapshot } from "@quorate/wal";
 import type { CoreOf } from "../api/core.ts";
 import type { ComponentsWith } from "../base/components.ts";
-import { failureOf } from "../api/failure.ts";
+import { failureOf, isStateDamage } from "../api/failure.ts";
 import { Scope } from "../time/scope.ts";
 import { LogCompactor } from "./log-compactor.ts";
 import type { Timer } from "../api/ports.ts";
@@ -497,10 +497,11 @@ export class Snapshotter {
     this.#isBusy = false;
     const isHarmless =
       isPassingDiskError(error) || (error instanceof RaftError && harmlessCodes.has(error.code));
-    const failure = isHarmless ? error : failureOf("storage_failed", error);
+    const failure = isHarmless || isStateDamage(error) ? error : failureOf("storage_failed", error);
     const served = this.#served;
     this.#served = [];
     for (const requester of served) requester.onFailed(failure);
+    this.#components.loop.stopIfDamaged(failure);
     if (this.#isStopped()) return;
     if (!isHarmless) {
       this.#components.loop.onStorageFailed(failure);

@@ -1,4 +1,5 @@
 import { hasCode, ignoreError, messageOf, RaftError } from "@quorate/core";
+import { damageOf } from "../api/failure.ts";
 import { machineFolders } from "../api/file-watch.ts";
 import type { Clock } from "../api/ports.ts";
 import type { AbortSignalLike } from "../api/replica.ts";
@@ -59,7 +60,7 @@ export async function makeMachine<Query, Answer>(
     const disposing = making.then((late) => late.dispose(), ignoreError);
     await new Scope(place.clock).within(closeWaitMs, disposing);
     checkWanted(place.signal);
-    throw error;
+    throw damageOf(error) ?? error;
   }
 }
 

@@ -11,6 +11,7 @@ import {
   sliceOf,
   type Snapshot,
 } from "@quorate/core";
+import { isStateDamage } from "../api/failure.ts";
 import type { LoopWith } from "../base/components.ts";
 import { nextDigestIndex } from "../options/digests.ts";
 import type { ApplyPace } from "./pace.ts";
@@ -395,7 +396,7 @@ export class ApplyQueue<Query, Answer> {
       const ask = (): Answer | Promise<Answer> => this.#stateMachine.query(requester.query);
       answer = requester.context === undefined ? ask() : requester.context(ask);
     } catch (error) {
-      this.#endAsking(() => requester.onError(error));
+      this.#endAsking(() => this.#onQueryFailed(requester, error));
       return;
     }
     if (!isPromiseLike(answer)) {
@@ -406,8 +407,14 @@ export class ApplyQueue<Query, Answer> {
     void settle(
       answer,
       (settled) => this.#onAsked(() => requester.onAnswer(index, settled)),
-      (error) => this.#onAsked(() => requester.onError(error)),
+      (error) => this.#onAsked(() => this.#onQueryFailed(requester, error)),
     );
+  }
+
+  /** Damage stops the replica first, so that the reader hears what all others do, and may try another member. */
+  #onQueryFailed(requester: Requester<Query, Answer>, error: unknown): void {
+    if (isStateDamage(error)) this.#fail(error, "answering a query");
+    requester.onError(error);
   }
 
   #onAsked(tell: () => void): void {
