@@ -17,6 +17,7 @@ function newBench(digest: () => Uint8Array | Promise<Uint8Array> = () => Uint8Ar
   const sent: { to: NodeId; digests: readonly StateDigest[] }[] = [];
   const exclusiveTasks: ExclusiveTask[] = [];
   const disk = new MemoryDisk();
+  const queue = { restIndex: Infinity };
   const digests = new Digests(
     fakeComponents({
       options: {
@@ -33,7 +34,7 @@ function newBench(digest: () => Uint8Array | Promise<Uint8Array> = () => Uint8Ar
       },
       loop: { fail: (error) => failures.push(error) },
       members: { withState: () => [1, 2, 3] },
-      state: { interrupt: (task) => exclusiveTasks.push(task) },
+      state: { queue, interrupt: (task) => exclusiveTasks.push(task) },
     }),
   );
   const apply = async (index: number, term = 1): Promise<void> => {
@@ -43,7 +44,7 @@ function newBench(digest: () => Uint8Array | Promise<Uint8Array> = () => Uint8Ar
   const tell = (from: NodeId, digest: number, index: number, term = 1): void => {
     digests.onTold(from, encodeDigests([{ index, term, digest: Uint8Array.of(digest) }]));
   };
-  return { digests, disk, events, failures, sent, apply, tell };
+  return { digests, disk, events, failures, sent, queue, apply, tell };
 }
 
 test("only at an index that is divisible is the state digested, and told to every member", async () => {
@@ -149,7 +150,7 @@ test("nobody is listened to who is no member, or says what cannot be", async () 
 test("a restored state is not held to what the one before it was", async () => {
   const { apply, tell, failures, digests } = newBench();
   await apply(8);
-  digests.onRestored();
+  digests.onRestored({ index: 9, term: 1 });
   tell(2, 0xbb, 8);
   tell(3, 0xbb, 8);
   expect(failures).toEqual([]);
@@ -201,3 +202,15 @@ test.each<[string, () => Uint8Array | Promise<Uint8Array>]>([
 function raise(error: Error): never {
   throw error;
 }
+
+test("digests by time leave room for those that earlier releases can compare", async () => {
+  const { apply, sent, queue } = newBench();
+  for (let index = 8; index <= 100; index++) {
+    queue.restIndex = index;
+    await apply(index);
+  }
+  const told = sent.at(-1)?.digests.map(({ index }) => index) ?? [];
+  expect(told).toHaveLength(keptDigestCount);
+  expect(told.filter((index) => index % 8 === 0)).toEqual([40, 48, 56, 64, 72, 80, 88, 96]);
+  expect(told.at(-1)).toBe(100);
+});

@@ -4,7 +4,9 @@ import {
   ignoreError,
   type LogIndex,
   type NodeId,
+  none,
   RaftError,
+  type Snapshot,
   type Term,
 } from "@quorate/core";
 import { markDiverged } from "@quorate/wal";
@@ -12,8 +14,9 @@ import { decodeDigests, encodeDigests, forwardTimeoutMsMax, type StateDigest } f
 import type { ComponentsWith } from "../base/components.ts";
 import type { DigestStatus } from "../api/status.ts";
 import { methods } from "../calls/calls.ts";
-import { digestEveryCountOf, nextDigestIndex } from "../options/digests.ts";
-import { DigestTaker } from "./taker.ts";
+import { comparesByTime, digestEveryCountOf, nextDigestIndex } from "../options/digests.ts";
+import { DigestTaker, type Occasion } from "./taker.ts";
+import { DigestTimer } from "./timer.ts";
 import { differing } from "./verdict.ts";
 import { LazyMap } from "../time/lazy-collections.ts";
 
@@ -22,6 +25,9 @@ import { LazyMap } from "../time/lazy-collections.ts";
  * apart can still be compared.
  */
 export const keptDigestCount = 16;
+
+/** How many of those are reserved for agreed indexes, at which alone a member up to 0.11.0 takes digests. */
+const keptAgreedCountMin = 8;
 
 type UsedComponents = ComponentsWith<"state" | "peers" | "members">;
 
@@ -41,14 +47,15 @@ interface OwnDigest extends Told {
 /**
  * Compares this replica's state with the states that the others derived from the same log. At certain
  * indexes, which all replicas agree on, the state machine computes a digest of its state, and every member
- * sends it to all others. A member whose digests are slow leaves out some of these indexes.
+ * sends it to all others. A member whose digests are slow leaves out some of these indexes. `DigestTimer`
+ * adds indexes for a group that takes long to reach the next agreed one.
  *
  *     applied up to an agreed index ──► digest ──► kept, told ──► compared with what was told
  *                                                                       │
  *                              a majority of the voters has another ────┴──► mark on the disk, failed
  *
  * Each member gets one frame per index, with all digests that are kept, and another one after each new
- * connection, so the next frame makes up for a lost one. Nothing is sent while nothing is applied.
+ * connection, so the next frame makes up for a lost one. Nothing is sent once the last state is compared.
  *
  * A replica stops only if a majority agrees on a different digest. Without such a majority, nobody can say
  * which state is right, and stopping would end the service without correcting any answer: all replicas
@@ -61,6 +68,7 @@ export class Digests {
   readonly #everyCount: number;
   readonly #components: UsedComponents;
   readonly #taker: DigestTaker;
+  readonly #timer: DigestTimer | undefined;
   /**
    * The latest digests of this replica, ascending. They are of its current state: after a restore, the list
    * starts again.
@@ -79,6 +87,13 @@ export class Digests {
     this.#everyCount = digestEveryCountOf(components.options);
     this.#components = components;
     this.#taker = new DigestTaker(components, (digest) => this.#onTaken(digest));
+    this.#timer = comparesByTime(this.#everyCount)
+      ? new DigestTimer(components, this.#taker, (index) => this.#isWanted(index))
+      : undefined;
+  }
+
+  start(): void {
+    this.#timer?.start();
   }
 
   /** Which members are known to agree; undefined as long as this replica has no digest. */
@@ -102,20 +117,21 @@ export class Digests {
   }
 
   /**
-   * An entry was applied. If its index is one to compare, the state stays as it is until the next apply
+   * A batch was applied. If it ends at an index to compare, the state stays as it is until the next apply
    * starts.
    */
   onEntriesApplied(entries: readonly Entry[]): void {
     if (this.#everyCount === 0) return;
-    const { index } = at(entries, 0);
-    const due = entries.at(nextDigestIndex(index, this.#everyCount) - index);
-    if (due !== undefined) this.#takeSoon(due.index, due.term);
+    const { index, term } = at(entries, entries.length - 1);
+    const isChosen = this.#timer?.onApplied(index, term) === true;
+    if (this.#isAgreed(index)) this.#takeSoon(index, term, "agreed");
+    else if (isChosen) this.#takeSoon(index, term, "in-passing");
   }
 
   /** Apart from its caller, which would otherwise allocate the scope of these closures for every batch. */
-  #takeSoon(index: LogIndex, term: Term): void {
+  #takeSoon(index: LogIndex, term: Term, occasion: Occasion): void {
     this.#components.state.interrupt({
-      run: () => this.#taker.take(index, term),
+      run: () => this.#taker.take(index, term, occasion),
       onStopped: () => {},
     });
   }
@@ -124,11 +140,12 @@ export class Digests {
    * The state was replaced with another one, of which there is no digest yet. The others are sent the empty
    * list, or they would go on reporting a difference from a state that no longer exists.
    */
-  onRestored(): void {
+  onRestored({ index, term }: Pick<Snapshot, "index" | "term">): void {
     this.#own = [];
     this.#reported.clear();
     if (this.#everyCount === 0) return;
     this.#wasRestored = true;
+    this.#timer?.onApplied(index, term);
     this.#tell(this.#others());
   }
 
@@ -151,6 +168,7 @@ export class Digests {
   /** Stops comparing. Resolves when nothing is left running. */
   async stop(): Promise<void> {
     this.#isStopped = true;
+    this.#timer?.stop();
     await Promise.all([this.#marking, this.#taker.stop()]);
   }
 
@@ -160,14 +178,32 @@ export class Digests {
     return members.withState().filter((id) => id !== node.id);
   }
 
+  #isAgreed(index: LogIndex): boolean {
+    return nextDigestIndex(index, this.#everyCount) === index;
+  }
+
+  #isWanted(index: LogIndex): boolean {
+    return index > (this.#own.at(-1)?.index ?? none) && this.#others().length > 0;
+  }
+
   #onTaken(taken: StateDigest): void {
     if (this.#isStopped) return;
     const own = { text: taken.digest.toHex(), ...taken };
     this.#own.push(own);
-    const forgotten = this.#own.length > keptDigestCount ? this.#own.shift() : undefined;
-    if (forgotten !== undefined) this.#reported.delete(forgotten.index);
+    if (this.#own.length > keptDigestCount) this.#forgetOne();
+    this.#timer?.onTaken(own.index);
     this.#tell(this.#others());
     this.#check(own);
+  }
+
+  #forgetOne(): void {
+    const timed = this.#own.filter(({ index }) => !this.#isAgreed(index));
+    const forgotten = at(
+      this.#own.length - timed.length > keptAgreedCountMin ? this.#own : timed,
+      0,
+    );
+    this.#own = this.#own.filter((own) => own !== forgotten);
+    this.#reported.delete(forgotten.index);
   }
 
   #tell(members: readonly NodeId[]): void {

@@ -8,15 +8,17 @@ import { closeWaitMs } from "../state/close-wait.ts";
 import { Scope } from "../time/scope.ts";
 import { DigestBudget, DigestSchedule } from "./schedule.ts";
 
+/** Why a digest is taken: all members agree on its index, or `DigestTimer` has chosen it in one of its two ways. */
+export type Occasion = "agreed" | "in-passing" | "at-rest";
+
 /**
  * Gets digests from the state machine, one at a time. With an explicit `digestEveryCount` it takes one at
- * every agreed index, and otherwise at those for which there is time.
+ * every agreed index, and otherwise at those for which there is time. Digests by time always keep to the budget.
  */
 export class DigestTaker {
   readonly #components: ComponentsWith<never>;
   readonly #onTaken: (digest: StateDigest) => void;
-  /** Undefined if no index may be left out. */
-  readonly #schedule: DigestSchedule | undefined;
+  readonly #schedule: DigestSchedule;
   /** Settles when the digest that runs in the background has been reported; never rejects. */
   #background: Promise<void> | undefined;
   #isStopped = false;
@@ -24,22 +26,28 @@ export class DigestTaker {
   constructor(components: ComponentsWith<never>, onTaken: (digest: StateDigest) => void) {
     this.#components = components;
     this.#onTaken = onTaken;
-    const { skipsSlowDigests, digestBudget = new DigestBudget() } = components.options;
-    this.#schedule = skipsSlowDigests === true ? new DigestSchedule(digestBudget) : undefined;
+    this.#schedule = new DigestSchedule(components.options.digestBudget ?? new DigestBudget());
   }
 
-  /** The state is at an agreed index. It must stay there until the returned promise, if any, resolves. */
-  take(index: LogIndex, term: Term): void | Promise<void> {
+  /** Returns for how long the budget keeps a state at rest from being offered to `take`, in milliseconds. */
+  waitMs(): number {
+    return this.#background === undefined ? this.#schedule.waitMs(this.#components.clock.now()) : 0;
+  }
+
+  /** The state is at `index`. It must stay there until the returned promise, if any, resolves. */
+  take(index: LogIndex, term: Term, occasion: Occasion): void | Promise<void> {
     const { clock } = this.#components;
     const stateMachine: Pick<StateMachine<never, unknown>, "digest"> = this.#components.options
       .stateMachine;
     if (this.#isStopped) return;
+    const isDemanded = occasion === "agreed" && this.#components.options.skipsSlowDigests !== true;
     if (this.#background !== undefined) {
-      if (this.#schedule !== undefined) return;
-      return this.#background.then(() => this.take(index, term));
+      return isDemanded ? this.#background.then(() => this.take(index, term, occasion)) : undefined;
     }
-    if (this.#schedule?.isDue(index, clock.now()) === false) return;
-    const computing = this.#compute(index, term);
+    const schedule = isDemanded ? undefined : this.#schedule;
+    const isTimed = occasion === "in-passing";
+    if (occasion !== "at-rest" && schedule?.isDue(index, clock.now(), isTimed) === false) return;
+    const computing = this.#compute(index, term, schedule);
     if (computing === undefined || !runsInBackground(stateMachine.digest)) return computing;
     this.#background = computing.then(() => void (this.#background = undefined));
     // The digest of a small state ends within this iteration of the event loop. Without the wait, it would still be
@@ -54,13 +62,18 @@ export class DigestTaker {
     await new Scope(this.#components.clock).within(closeWaitMs, this.#background);
   }
 
-  #compute(index: LogIndex, term: Term): undefined | Promise<void> {
+  #compute(
+    index: LogIndex,
+    term: Term,
+    schedule: DigestSchedule | undefined,
+  ): undefined | Promise<void> {
     const { stateMachine, clock } = this.#components.options;
     const { loop } = this.#components;
     const beganAt = clock.now();
+    schedule?.onBegun(beganAt);
     const onGiven = (given: unknown): void => {
+      schedule?.onTaken(index, beganAt, clock.now());
       if (given === undefined && runsInBackground(stateMachine.digest)) return;
-      this.#schedule?.onTaken(index, beganAt, clock.now());
       // Not `slice`: a Buffer's `slice` shares its memory.
       if (isDigest(given)) this.#onTaken({ index, term, digest: new Uint8Array(given) });
       else this.#fail(notADigest());

@@ -446,6 +446,7 @@ export class ReplicaLoop {
     this.#ticks.start();
     this.#pumpIsDue = false;
     this.components.disk.guard.start();
+    this.components.digests.start();
     startCompanions(this.components, replica);
     this.wake();
   }

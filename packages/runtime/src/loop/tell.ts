@@ -48,7 +48,7 @@ export function tellRestored(components: Components, { snapshot, members }: Rest
   const { confState, index, term } = snapshot;
   components.members.onRestored(restoredMembership(confState, members));
   components.snapshots.snapshotter.onRestored(snapshot);
-  components.digests.onRestored();
+  components.digests.onRestored(snapshot);
   components.gate?.onApplied(term);
   components.calls.proposals.onRestored(index);
   components.snapshots.receiver.onRestored(index);

@@ -9,12 +9,15 @@ export interface DigestOptions {
    * every log entry whose index is divisible by this number, which must be a power of two from 1 to
    * 2^30.
    *
-   * With a value up to the default, a young group also compares after entries 1, 2, 4, 8 and so on.
-   * Replicas with different values compare at the indexes that they have in common.
+   * With a value up to the default, a young group also compares after entries 1, 2, 4, 8 and so on, and
+   * replicas also compare by time: several times a minute while writes trickle in, and once more when the
+   * group has become quiet. So a small state that differs is found within a minute. Slow digests are compared
+   * by time less often: after one that takes a second, the pause is about 100 seconds. Replicas with different
+   * values compare at the indexes that they have in common.
    *
    * Without this option, a replica leaves out as many of the multiples of 4096 as it takes to keep digests
    * to about a twentieth of the time, which the replicas on a host share. With the option, a replica leaves
-   * out none, however long they take.
+   * out no multiple, however long they take.
    *
    * @default 4096
    */
@@ -50,6 +53,11 @@ export function digestEveryCountOf(
   },
 ): number {
   return options.stateMachine.digest === undefined ? 0 : options.digestEveryCount;
+}
+
+/** Whether states are also compared by time, given the interval. A long one asks for few digests. */
+export function comparesByTime(everyCount: number): boolean {
+  return everyCount > 0 && everyCount <= everyCountDefault;
 }
 
 /** The first index from `index` on at which states are compared, given the interval. */

@@ -82,6 +82,8 @@ type Step =
  * The length of the queue is limited by the core, which hands out only `applyBytesMax` before `onApplied`.
  */
 export class ApplyQueue<Query, Answer> {
+  /** A further index that no later call to `apply` goes past, unless the state has already reached it. */
+  restIndex: LogIndex = none;
   readonly #loop: Loop;
   /** Limits the size of calls, and pauses between them. Without it, a call gets all that is queued. */
   readonly #pace: ApplyPace | undefined;
@@ -280,6 +282,7 @@ export class ApplyQueue<Query, Answer> {
     const { index } = at(entries, 0);
     const count = Math.min(
       every === 0 ? entries.length : nextDigestIndex(index, every) - index + 1,
+      this.restIndex < index ? entries.length : this.restIndex - index + 1,
       this.#pace?.limit(entries.length) ?? entries.length,
     );
     this.#replayIndex ??= this.#pace === undefined ? none : index + entries.length - 1;
