@@ -1,4 +1,3 @@
-import { readFileSync } from "node:fs";
 import { posix } from "node:path";
 import { type Example, examplesIn, filesBeside, isProgram } from "../examples.ts";
 import type { Break } from "./breaks.ts";
@@ -13,15 +12,6 @@ export interface Program {
   readonly files: ReadonlyMap<string, Example>;
 }
 
-/** Takes the place of a package that the repository does not install. */
-const standIn: Example = {
-  path: "scripts/promise/libsql.ts",
-  line: 1,
-  language: "ts",
-  code: readFileSync(new URL("./libsql.ts", import.meta.url), "utf8"),
-  markers: { file: "libsql.ts" },
-};
-
 /** The programs of `docs`, after the upgrade steps of `breaks`, and without those that no step saves. */
 export function programsOf(docs: Docs, breaks: readonly Break[] = []): readonly Program[] {
   const isGivenUp = new Map(
@@ -29,7 +19,7 @@ export function programsOf(docs: Docs, breaks: readonly Break[] = []): readonly 
       const its = breaks.filter((entry) => isAbout(entry, block));
       const code = its.reduce(
         (text, { edit }) => (edit === undefined ? text : text.replaceAll(edit[0], () => edit[1])),
-        block.code.replaceAll(/(?<=from )"libsql(\/promise)?"/g, '"./libsql.ts"'),
+        block.code,
       );
       return [withFullImports({ ...block, code }), its.some(({ edit }) => edit === undefined)];
     }),
@@ -91,7 +81,6 @@ function filesOf(main: Example, blocks: readonly Example[]): ReadonlyMap<string,
           .filter(({ path }) => path.startsWith(example))
           .map((each) => [nameOf(each.path), each]),
       );
-  beside.set("libsql.ts", standIn);
   const used = new Set([main]);
   for (const { path, code } of used) {
     const from = path.endsWith(".md") ? "" : nameOf(path);
