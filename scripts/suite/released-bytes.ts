@@ -2,7 +2,7 @@
 // The compiler does not see that a renamed property is another key on the disk or the wire.
 //
 // A line of that file has three columns, with tabs between them: the name of a format, the release whose
-// encoder wrote the sample, and the bytes. `after 0.10.0` marks what 0.10.0 could not write yet.
+// encoder wrote the sample, and the bytes. `after 0.11.0` marks what 0.11.0 could not write yet.
 // The bytes are ASCII, in which `%` and control characters are escaped as in a URL.
 
 import { readFileSync } from "node:fs";

@@ -9,7 +9,7 @@ import { outputOf } from "../child.ts";
 
 /** Starts the command as its launcher does, which called `runCommandLine` before there was `main`. */
 function launcherIn(folder: string): string {
-  if (existsSync(join(folder, "packages/host"))) return launcherAndLibrary;
+  if (existsSync(join(folder, "packages/host"))) return launcherAndLibrary(folder);
   const ownPackage = "./packages/cli/src/main.ts";
   const hasPackage = existsSync(join(folder, ownPackage));
   return `import * as exported from "${hasPackage ? ownPackage : "./packages/server/src/cli/main.ts"}";
@@ -19,12 +19,20 @@ else await main();
 `;
 }
 
-/** No command starts a host. So since there are hosts, a program can also import the module as `quorate`. */
-const launcherAndLibrary = `import { realpathSync } from "node:fs";
+/**
+ * No command starts a host. So since there are hosts, a program can also import the module as `quorate`, and as
+ * `quorate/sqlite` if the revision has that.
+ */
+function launcherAndLibrary(folder: string): string {
+  const entries = ["./packages/app/src/index.ts", "./packages/app/src/sqlite.ts"]
+    .filter((path) => existsSync(join(folder, path)))
+    .map((path) => `export * from "${path}";`);
+  return `import { realpathSync } from "node:fs";
 import { main } from "./packages/cli/src/main.ts";
-export * from "./packages/app/src/index.ts";
+${entries.join("\n")}
 if (realpathSync(process.argv[1]) === import.meta.filename) await main();
 `;
+}
 
 /**
  * The command of `commit` as one compressed module, with the libraries that its lock file names and without

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { globSync, readdirSync, readFileSync } from "node:fs";
 import { cp, mkdtempDisposable, readFile, rename, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
@@ -21,7 +21,7 @@ export async function copyOfReleased(release: string, part: string): Promise<str
   const { path: copy, remove } = await mkdtempDisposable(join(tmpdir(), "quorate-released-"));
   onTestFinished(remove);
   await cp(join(released, release, part), copy, { recursive: true });
-  for (const name of readdirSync(copy).filter((one) => one.endsWith(".br"))) {
+  for (const name of globSync("**/*.br", { cwd: copy })) {
     const path = join(copy, name);
     await writeFile(path, brotliDecompressSync(await readFile(path)));
     await rename(path, path.slice(0, -".br".length));

@@ -15,6 +15,7 @@ import {
   startReplica,
 } from "quorate";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { isSince } from "../../../../scripts/processes/released.ts";
 import { longTest, sampled } from "../../../../scripts/suite/effort.ts";
 import { until } from "../../../node/test/until.ts";
 import { copyOfReleased, releasesWith } from "../releases.ts";
@@ -34,7 +35,7 @@ async function valuesOf(store: MemberStore): Promise<Record<string, string>> {
 
 /** The path of the only snapshot in or below `directory`. */
 async function snapshotIn(directory: string): Promise<string> {
-  const [name = ""] = await Array.fromAsync(glob("**/*.snap", { cwd: directory }));
+  const [name = ""] = await Array.fromAsync(glob("**/*.{snap,qsnap}", { cwd: directory }));
   return join(directory, name);
 }
 
@@ -239,7 +240,8 @@ test.for(releasesWith("groups"))("the backups of groups of %s restore", async (r
   const directory = await copyOfReleased(release, "groups");
   const [host] = await startHosts(directory);
   await restoreGroup(host, directory, { name: "tallies" });
-  const restored = await restoreGroup(host, join(directory, "room.snap"));
+  const file = isSince("0.11.0", release) ? "room.qsnap" : "room.snap";
+  const restored = await restoreGroup(host, join(directory, file));
   expect(restored).toEqual({ name: "room", hosts: [2, 3] });
   // What was done once is not done again.
   const room = await host.replica("room", twoCopies);

@@ -4,7 +4,6 @@ import { Client, connectStore, type NodeStatus } from "@quorate/client";
 import { expect, test, type TestContext } from "vitest";
 import type { Subprocess } from "../../../../scripts/processes/group.ts";
 import { NameServer } from "../../../../scripts/processes/name-server.ts";
-import { isSince } from "../../../../scripts/processes/released.ts";
 import { Instances, until } from "../instances.ts";
 import { KeptKeys } from "../kept-keys.ts";
 import { Load } from "../load.ts";
@@ -32,12 +31,8 @@ async function namesOf(group: Instances, context: TestContext) {
 const withBackups = new Map(earlierPrograms("QUORATE_BACKUP"));
 
 // The first setting is run with both releases, and one release is enough for each of the others.
-// Up to 0.9.0, the default of `onLoss` was `auto`, so without that setting the instances differ in it.
 const cases = Object.entries({
   "a name, with a target,": earlierPrograms("QUORATE_DISCOVER"),
-  "a name, with a target and the default of onLoss,": programsOfSecondTier("QUORATE_DISCOVER")
-    .filter(([commit]) => !isSince("0.10.0", commit))
-    .slice(-1),
   "a list": programsOfSecondTier("QUORATE_DISCOVER").slice(-1),
   "a name": programsOfSecondTier("QUORATE_DISCOVER").slice(-1),
 }).flatMap(([setting, programs]) =>
@@ -130,7 +125,7 @@ test.for(cases)(
     const group = await Instances.prepare(context);
     const { discoverBy, list } = await namesOf(group, context);
     const hasTarget = setting.includes("target");
-    const hasArbiter = hasTarget && !setting.includes("default") && withBackups.has(commit);
+    const hasArbiter = hasTarget && withBackups.has(commit);
     const env = {
       ...(hasArbiter && withArbiter),
       ...(setting !== "a list" && discoverBy("peers.test")),
