@@ -6,6 +6,7 @@ import { openDirectory } from "../disk/disk.ts";
 import { isEmptyDirectory, makeInPlace, refusal } from "../disk/new-directory.ts";
 import { ownAddressIn, validateCluster } from "../replica/validate.ts";
 import { NodeRandom } from "../system/random.ts";
+import { unlessJournaled } from "./sqlite-journals.ts";
 
 /** A node of a new group, and the state that the group begins with. */
 export interface SeedOptions {
@@ -25,6 +26,9 @@ export interface SeedOptions {
   /**
    * Yields the state, as the state machine would save it. This method is called twice, and must
    * give the same bytes.
+   *
+   * For a SQLite database, return the stream of `createReadStream` itself. That stream is refused if a `-wal` file
+   * with content or a hot `-journal` lies beside its file, which alone would then not be the whole database.
    */
   content(): AsyncIterable<Uint8Array>;
 }
@@ -68,12 +72,13 @@ export async function seedDataDir(options: SeedOptions): Promise<string> {
   const isThere = await isEmptyDirectory(dataDir);
   const voters = [...addresses.keys()].sort((a, b) => a - b);
   const hash = createHash("sha256").update(JSON.stringify([clusterId, voters, index]));
-  for await (const chunk of options.content()) hash.update(chunk);
+  const content = (): AsyncIterable<Uint8Array> => unlessJournaled(() => options.content());
+  for await (const chunk of content()) hash.update(chunk);
   const digest = hash.digest();
   const origin = { id: digest.subarray(0, originIdBytes), founders: [] };
   await writeDataDir(
     { dataDir, isThere, id, clusterId, addresses },
-    { index, term: 1, id: digest.subarray(originIdBytes), origin, content: options.content() },
+    { index, term: 1, id: digest.subarray(originIdBytes), origin, content: content() },
   );
   return origin.id.toString("hex");
 }
