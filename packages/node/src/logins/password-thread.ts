@@ -1,5 +1,6 @@
-import { Worker } from "node:worker_threads";
+import type { Worker } from "node:worker_threads";
 import { messageOf, RaftError } from "@quorate/core";
+import { startWorker, threadSettings } from "../thread/settings.ts";
 import { passwordProgram } from "./password-program.ts";
 
 /** A password to hash, or to compare with a hash. */
@@ -74,7 +75,7 @@ export class PasswordThread {
   }
 
   #start(): Worker {
-    const worker = new Worker(passwordProgram, { eval: true, execArgv: [] });
+    const worker = startWorker(passwordProgram, { ...threadSettings(), eval: true });
     worker.on("message", (answer: unknown) => {
       // Under `node --watch`, the thread also sends an object for each module that it loads.
       if (worker !== this.#worker || typeof answer === "object") return;
