@@ -1,4 +1,4 @@
-import { readdir, readFile, writeFile } from "node:fs/promises";
+import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { Readable } from "node:stream";
@@ -72,7 +72,13 @@ test("no file is overwritten, and none is left without the whole state", async (
   await runHere(["snapshot", "save", "--endpoints", endpoint]);
   expect(await refusal(dataDir, out)).toMatch(/^2: .*has no copy of the state/);
 
+  for (const journal of [`${out}-wal`, `${out}-journal`]) {
+    await writeFile(journal, "of an earlier database");
+    expect(await refusal(backup, out)).toContain(`2: quorate: ${journal} exists`);
+    await rm(journal);
+  }
+
   await writeFile(backup, bytes.fill("b", bytes.length - 10_000, bytes.length - 9999));
   expect(await refusal(backup, out)).toMatch(/^1: /);
-  expect(await readdir(folder)).toEqual(["backup"]);
+  expect(await readdir(folder)).toEqual([".gitignore", "backup"]);
 });

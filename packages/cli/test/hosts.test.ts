@@ -141,7 +141,7 @@ test("save --all goes on after a failure, and skips a group that is removed mean
   const outcome = outcomeOf(await quorate("snapshot", "save", folder, "--all"));
   expect(outcome).toMatch(/^1 [^]*\n1 saved, 1 removed meanwhile, 1 failed\n/);
   expect(outcome).toMatch(/could not save broken: .*the database is gone/);
-  expect(await readdir(folder)).toEqual(["sound.qsnap"]);
+  expect(await readdir(folder)).toEqual([".gitignore", "sound.qsnap"]);
   const piped = await quorate("snapshot", "save", "-", "--group", "sound");
   expect(piped.stderr).toBe("saved sound to standard output\n");
   expect(piped.stdoutBytes.length).toBeGreaterThan(0);

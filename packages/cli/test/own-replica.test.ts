@@ -24,7 +24,7 @@ test("a copy that breaks off leaves no file, and says where its cause is", async
   await own.replica.propose("a", patiently);
   const directory = await temporaryDirectory();
   const hasBegun = async (): Promise<boolean> => {
-    const [part = ""] = await readdir(directory);
+    const part = (await readdir(directory)).find((name) => name.includes(".part-")) ?? "";
     return (await stat(join(directory, part))).size > 0;
   };
   own.machine.rest = async function* () {
@@ -35,7 +35,7 @@ test("a copy that breaks off leaves no file, and says where its cause is", async
   const file = join(directory, "notes.snap");
   const { stderr } = await runHere(["snapshot", "save", file, "--endpoints", own.endpoint]);
   expect(stderr).toMatch(/unavailable: the copy broke off .* says why in its log/);
-  expect(await readdir(directory)).toEqual([]);
+  expect(await readdir(directory)).toEqual([".gitignore"]);
 });
 
 test("the status of a group without backups names the option, and no variable", async () => {

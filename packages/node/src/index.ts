@@ -16,6 +16,7 @@ export {
   lockDirectory,
 } from "./disk/directory-lock.ts";
 export { NodeDisk, openDataDirectory, openDirectory, openNodeDisk } from "./disk/disk.ts";
+export { hideFromGit } from "./disk/git-ignore.ts";
 export { type FlightRecordResult, writeFlightRecord } from "./disk/flight-files.ts";
 export { connectInDirectory, listenInDirectory, type MemberSocket } from "./disk/member-sockets.ts";
 export { privateFileMode, writePrivateFile } from "./disk/private-files.ts";

@@ -77,7 +77,7 @@ test.each(sampled(kinds, 1))(
     await replica.propose(long, patient);
     await backUpReplica(replica, path, patient);
     await replica.propose("too late", patient);
-    expect(await readdir(dirname(path))).toEqual(["state.snap"]);
+    expect(await readdir(dirname(path))).toEqual([".gitignore", "state.snap"]);
 
     const restored = await startRestored(path, make());
     const { result } = await restored.propose(once, patient);

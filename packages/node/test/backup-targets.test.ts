@@ -82,7 +82,7 @@ test.for([...standIns, ["a directory", () => targetOf(testProcesses().directory(
 test("a directory is a target, in which nothing is left of a failed backup", async () => {
   const directory = testProcesses().directory();
   await checkContract(targetOf(directory));
-  expect(await readdir(directory)).toEqual([]);
+  expect(await readdir(directory)).toEqual([".gitignore"]);
 });
 
 test("the temporary file of a process that has died is removed once it is old", async () => {

@@ -100,7 +100,7 @@ test("a folder with the file of 0.10.0 is restored, and a new backup replaces th
   await backUpGroup(host, "acme", join(folder, "acme.snap"));
   await restoreGroup(host, folder, { as: "copy" });
   await backUpGroup(host, "acme", folder);
-  expect(await readdir(folder)).toEqual(["acme.qsnap"]);
+  expect(await readdir(folder)).toEqual([".gitignore", "acme.qsnap"]);
 });
 
 test("a backup that breaks off or arrives damaged leaves the older file alone", async () => {
@@ -120,7 +120,7 @@ test("a backup that breaks off or arrives damaged leaves the older file alone", 
     const saving = saveGroupFiles("acme", { count: 0, backups: [backup] }, folder, () => ({}));
     await expect(saving).rejects.toThrow("corrupt");
   }
-  expect(await readdir(folder)).toEqual(["acme.qsnap"]);
+  expect(await readdir(folder)).toEqual([".gitignore", "acme.qsnap"]);
   expect(await readFile(file)).toEqual(good);
 
   await writeFile(file, damaged);

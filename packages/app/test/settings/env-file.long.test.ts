@@ -28,7 +28,7 @@ test("the default store backs up to the target that follows a byte order mark", 
     [`QUORATE_BACKUP=${target}`, "QUORATE_DISCOVER=local"],
     calling("defaultStore()"),
   );
-  expect(readdirSync(target)).not.toEqual([]);
+  expect(readdirSync(target)).toContainEqual(expect.stringMatching(/^(claim|backup)-/));
   expect(output).toContain("a byte order mark before QUORATE_BACKUP");
 });
 

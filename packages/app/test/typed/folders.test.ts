@@ -179,6 +179,7 @@ longTest("recoverGroups saves what it can, from the best copy that has its state
   ]);
   expect(warnings).toEqual([expect.stringContaining('the group "lost" was not recovered')]);
   expect(readdirSync(into).toSorted()).toEqual([
+    ".gitignore",
     "a.qsnap",
     "b.qsnap",
     "shards@0.qsnap",

@@ -6,7 +6,7 @@ import { ignoreError, RaftError } from "@quorate/core";
 import {
   findGroupFiles,
   isFolderPath,
-  openDirectory,
+  openDataDirectory,
   readBackupFolder,
   restoreGroupFiles,
   type SavedGroup,
@@ -84,7 +84,7 @@ async function saveAll(
 ): Promise<number> {
   const listNames = (): Promise<string[]> => host.names({ timeoutMs: settings.timeoutMs });
   const names = await listNames();
-  await openDirectory(folder);
+  await openDataDirectory(folder);
   const counts = { saved: 0, removed: 0, failed: 0 };
   const existing = new Set(names);
   await inParallel(names, async (name) => {

@@ -7,6 +7,7 @@ import type { NodeId } from "@quorate/core";
 import {
   type Address,
   formatAddress,
+  hideFromGit,
   openDirectory,
   openSnapshotArchive,
   privateFileMode,
@@ -64,6 +65,7 @@ export async function snapshotSaveCommand(
     }
     const part = `${path}.part-${randomBytes(4).toString("hex")}`;
     try {
+      await hideFromGit(dirname(path));
       await writeFile(part, (take) => copySnapshot(client, endpoint, take));
       const { archive, store } = await verify(part);
       if (archive.info.external) {
@@ -120,6 +122,12 @@ export async function snapshotInspectCommand(
 /** Writes the state machine's own bytes from the snapshot at `path` to the new file `out`. */
 export async function snapshotExtractCommand(path: string, out: string): Promise<number> {
   if (existsSync(out)) throw new CommandError(`${out} already exists; give another name`);
+  const journal = [`${out}-wal`, `${out}-journal`].find((name) => existsSync(name));
+  if (journal !== undefined) {
+    throw new CommandError(
+      `${journal} exists, and SQLite would apply it to ${out}; give another name, or remove that file`,
+    );
+  }
   const archive = await openSnapshotArchive(path);
   const part = `${out}.part-${randomBytes(4).toString("hex")}`;
   try {

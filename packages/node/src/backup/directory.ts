@@ -5,6 +5,7 @@ import type { BackupTarget } from "@quorate/forming";
 import { SerialQueue } from "@quorate/wal";
 import { syncDirectory } from "../disk/disk.ts";
 import { called, type FileCalls, withBackupCalls } from "../disk/file-calls.ts";
+import { gitIgnoreName, gitIgnoreText, mayHideFromGit } from "../disk/git-ignore.ts";
 import { namesIn } from "../disk/listing.ts";
 import { systemCode } from "../system/system-code.ts";
 import { MountCalls } from "../thread/mount-watch.ts";
@@ -54,6 +55,8 @@ export class DirectoryTarget implements BackupTarget {
   #waitingCount = 0;
   /** Whether a hard link has worked. A mounted bucket has none, and may take no write after a sync. */
   #hasLinks = false;
+  /** Whether it was decided if git is to pass over the directory. */
+  #hasConsideredGit = false;
 
   constructor(directory: string) {
     this.#directory = directory;
@@ -112,6 +115,7 @@ export class DirectoryTarget implements BackupTarget {
   }
 
   async create(name: string, chunks: AsyncIterable<Uint8Array>, bytes: number): Promise<boolean> {
+    if (!this.#hasConsideredGit) await this.#hideFromGit().catch(ignoreError);
     const temporaryName = `.${name}.${randomBytes(8).toString("hex")}.tmp`;
     const file = await this.#call((calls) =>
       createFile(calls, join(this.#directory, temporaryName)),
@@ -131,6 +135,16 @@ export class DirectoryTarget implements BackupTarget {
     return this.#call((calls) =>
       called(calls, "unlink", [join(this.#directory, name)]).catch(unless("ENOENT")),
     );
+  }
+
+  /** Does what `hideFromGit` does, but without the thread pool, and with the mode of a backup. */
+  async #hideFromGit(): Promise<void> {
+    const names = await this.#call((calls) => namesIn(calls, this.#directory));
+    this.#hasConsideredGit = true;
+    if (!mayHideFromGit(this.#directory, names)) return;
+    const path = join(this.#directory, gitIgnoreName);
+    const file = await this.#call((calls) => createFile(calls, path));
+    await this.#fill(file, [Buffer.from(gitIgnoreText)]);
   }
 
   /** Lists `name` if it is a link to a missing file. Reading it then fails, so it never counts as absent. */
@@ -177,7 +191,7 @@ export class DirectoryTarget implements BackupTarget {
   }
 
   /** Writes `chunks` durably, and closes the file whatever happens. */
-  async #fill(file: NewFile, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  async #fill(file: NewFile, chunks: AsyncIterable<Uint8Array> | Uint8Array[]): Promise<void> {
     const { calls, fd } = file;
     let unsyncedBytes = 0;
     try {

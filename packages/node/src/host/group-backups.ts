@@ -11,7 +11,7 @@ import type { RecoveredGroup, RecoverGroupsOptions, RestoreGroupOptions } from "
  *
  * If `path` ends in a slash or is a folder, the files there are named after the group: `acme.qsnap`, or
  * `carts@7.qsnap` for a shard. A name with capital letters or unusual characters gets a hash. A missing folder is
- * created. Any other `path` is the file itself, which shards cannot have.
+ * created, and a new or empty one gets a `.gitignore`. Any other `path` is the file itself, which shards cannot have.
  *
  * Only this user can read a file. It appears, or replaces an older one, only once it is complete, verified and
  * synced. A crash can leave a folder `….part-…` behind. `timeoutMs` limits the whole call, and is an hour by default.

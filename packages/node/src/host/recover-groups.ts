@@ -18,7 +18,7 @@ import { backUpTo, type GivenMachine, type Network, refuse } from "@quorate/runt
 import { inspectLog, openSnapshot } from "@quorate/wal";
 import { encodeGroupLabel } from "@quorate/wire";
 import { findHolder } from "../disk/directory-lock.ts";
-import { openDirectory } from "../disk/disk.ts";
+import { openDataDirectory } from "../disk/disk.ts";
 import { hostFolderName, ownerOf } from "../disk/host-directory.ts";
 import { namesOrNone } from "../disk/listing.ts";
 import { ReadOnlyDisk } from "../disk/read-only.ts";
@@ -62,7 +62,7 @@ export async function recoverFromHosts(options: RecoverGroupsOptions): Promise<R
   const warn = warnThrough(options.onError);
   const catalog = await newestCatalogOf(dataDirs);
   const copies = await copiesIn(dataDirs, catalog);
-  await openDirectory(into);
+  await openDataDirectory(into);
   const clusterId = `recovered-${randomUUID()}`;
   const results: RecoveredGroup[] = [];
   for (const named of catalog.names.values()) {
@@ -205,7 +205,7 @@ async function save(dataDir: string, task: Task): Promise<void> {
   const replica = await openInDirectory(dataDir, options, { shard });
   const label = encodeGroupLabel({ ...named, id: named.first, shard });
   await writeSnapshotFile(path, {
-    openDisk: openDirectory,
+    openDisk: openDataDirectory,
     write: (disk) => backUpTo(replica, disk, { label, timeoutMs }),
   }).finally(() => replica.close());
 }

@@ -7,7 +7,7 @@ import type { HostBackups } from "@quorate/host";
 import { type CallOptions, type Disk, invalid } from "@quorate/runtime";
 import { fileName, openSnapshot, snapshotEnding } from "@quorate/wal";
 import { decodeGroupLabel, type GroupLabel } from "@quorate/wire";
-import { openDirectory } from "../disk/disk.ts";
+import { openDataDirectory } from "../disk/disk.ts";
 import { writeSnapshotFile } from "../disk/snapshot-file.ts";
 import { storageError } from "../system/storage-error.ts";
 
@@ -64,7 +64,7 @@ export async function saveGroupFiles(
     const shard = count > 0 ? backup.shard : undefined;
     const file = isFolder ? join(path, groupFileName(name, shard)) : path;
     await writeSnapshotFile(file, {
-      openDisk: openDirectory,
+      openDisk: openDataDirectory,
       write: (disk) => write(disk, backup),
     });
     // The file replaces the one that 0.10.0 has saved, since a folder with both could not be restored.

@@ -6,7 +6,7 @@ import {
   type Replica,
   type SnapshotTaken,
 } from "@quorate/runtime";
-import { openDirectory } from "../disk/disk.ts";
+import { openDataDirectory } from "../disk/disk.ts";
 import { writeSnapshotFile } from "../disk/snapshot-file.ts";
 
 /**
@@ -14,7 +14,7 @@ import { writeSnapshotFile } from "../disk/snapshot-file.ts";
  * The state machine needs snapshots of either kind. The backup has every write that was acknowledged before
  * this call, so a majority of the group must be running. Writes continue meanwhile.
  *
- * Only this user can read the file.
+ * Only this user can read the file. If its folder is missing or empty, that gets a `.gitignore`.
  *
  * The file appears, or replaces an older one, only once it is complete and synced. A crash can leave a
  * folder `path.part-…` behind. `timeoutMs` limits the whole backup. Without it, the replica gets its
@@ -35,5 +35,5 @@ export async function backUpReplica(
     throw new RaftError("invalid_argument", `path must name a file: got ${shown(path)}`);
   }
   const write = (disk: Disk): Promise<SnapshotTaken> => backUpTo(replica, disk, options);
-  return writeSnapshotFile(path, { openDisk: openDirectory, write });
+  return writeSnapshotFile(path, { openDisk: openDataDirectory, write });
 }
