@@ -37,6 +37,7 @@ export type Section =
   | "the-data-directory-was-deleted"
   | "replicas-hold-different-data"
   | "the-stores-thread-does-not-start-or-does-not-respond"
+  | "a-step-of-the-schema-has-failed"
   | "a-feature-is-refused-during-an-upgrade"
   | "a-change-of-members-does-not-finish"
   | "a-host-is-down-or-its-groups-do-not-run"

@@ -66,7 +66,11 @@ export { RecordedNode } from "./flight/recorded-node.ts";
 export { decodeApplyReport, encodeApplyReport } from "./calls/peer-reports.ts";
 export { decodeHealthQuestion, decodeHealthReport, encodeHealth } from "./health/messages.ts";
 export { DigestBudget } from "./digests/schedule.ts";
-export { type BackgroundDigest, inBackground } from "./state/background-digest.ts";
+export {
+  type BackgroundDigest,
+  inBackground,
+  runsInBackground,
+} from "./state/background-digest.ts";
 export { ProcessHealth } from "./health/process.ts";
 export { ElectionQueue } from "./leadership/election-queue.ts";
 export { decodeNode, encodeNode } from "./leadership/calls.ts";
@@ -194,6 +198,7 @@ export {
   type CommandRegistry,
   type CommandReport,
   type CommandReports,
+  type PendingStep,
   registryOf,
   withRegistry,
 } from "./versions/registry.ts";

@@ -18,7 +18,7 @@ export {
   type StateFunction,
   type Step,
 } from "./machine/definition.ts";
-export { ownFormats, type TypedFormat } from "./machine/format.ts";
+export { sqliteFormats, type TypedFormat } from "./machine/format.ts";
 export {
   type Callable,
   callsOf,
@@ -31,7 +31,9 @@ export {
 } from "./machine/replicated.ts";
 export { TypedRegistry } from "./machine/registry.ts";
 export { decodeTypedResult, type ErrorClass, errorClassesOf, valueOf } from "./machine/result.ts";
+export { stepNumberOf } from "./machine/step-records.ts";
 export { readImage, readSaved } from "./machine/snapshot.ts";
 export { decodeData } from "./values/decoder.ts";
 export { encodeData } from "./values/encoder.ts";
+export { tags } from "./values/tags.ts";
 export { contentsOf, copyOf, isObject, kindOf, put } from "./values/plain.ts";

@@ -107,6 +107,7 @@ test("a command that is repeated across the switch takes effect once, and its re
 test("a member that is down holds the switch up, whatever it has said, until it is removed", async () => {
   const group = await Group.of(next, held, next);
   await group.elect(1);
+  await group.call(1, "add");
   expect(formatAt(group, 1)?.waitsFor).toEqual([{ id: 2, newest: 1 }]);
   await group.stop(3);
   await group.start(2, next);
@@ -114,6 +115,15 @@ test("a member that is down holds the switch up, whatever it has said, until it 
   expect(formatAt(group, 2)).toEqual({ used: 1, newest: 2, waitsFor: [{ id: 3, newest: 0 }] });
   await group.done(group.node(1).replica.members.remove(3));
   await expectAgreement(group, [1, 2]);
+  expect(formatAt(group, 2)?.used).toBe(2);
+});
+
+test("a group that has run no command switches without a member that is down", async () => {
+  const group = await Group.of(next, held, next);
+  await group.elect(1);
+  await group.stop(3);
+  await group.start(2, next);
+  await group.run(3000);
   expect(formatAt(group, 2)?.used).toBe(2);
 });
 

@@ -1,26 +1,29 @@
-import { constants, DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
-import { messageOf, type RaftError, shown } from "@quorate/core";
-import { put } from "@quorate/typed";
-import { SqliteError, type SqlValue, type SqlWriter } from "./api.ts";
+import { constants, DatabaseSync, type StatementSync } from "node:sqlite";
+import { messageOf, RaftError, shortened } from "@quorate/core";
+import { SqliteError, type SqlWriter } from "./api.ts";
 import {
   checkContents,
+  checkRowids,
   guardRowids,
   referencesOf,
+  rowidRefusal,
+  searchRowidQueries,
   tablesWhere,
   unguardRowids,
 } from "./contents.ts";
 import { errcodeOf, faultIn } from "./faults.ts";
+import { checkReach } from "./reach.ts";
+import { bound, bytesMax, type Executable, execute, type Outcome } from "./rows.ts";
+import { type Author, isAllowed, isInexact, refusal, replaceDateFunctions } from "./rules.ts";
 import {
-  type Author,
   checkedWordsOf,
+  checkEscapes,
+  checkSearchSettings,
   checkStatement,
-  isAllowed,
-  replaceDateFunctions,
-} from "./rules.ts";
+  statementsOf,
+} from "./text.ts";
+import type { WriteChecksum } from "./write-checksum.ts";
 
-/** The most that one statement returns. The limit on bytes also holds for each value and each row. */
-const rowCountMax = 100_000;
-const bytesMax = 32 * 1024 * 1024;
 /**
  * The result codes that every replica gets for the same statement: an error in the SQL, a value that is too large,
  * a constraint, a wrong type, a refusal, and a wrong parameter. Any other, such as a full disk, is this replica's.
@@ -28,6 +31,12 @@ const bytesMax = 32 * 1024 * 1024;
 const commonCodes: ReadonlySet<number> = new Set([1, 18, 19, 20, 23, 25]);
 /** A wrong command to an FTS5 table has this code, although nothing is damaged. */
 const wrongFtsCommand = 267;
+
+const writing: readonly number[] = [
+  constants.SQLITE_INSERT,
+  constants.SQLITE_UPDATE,
+  constants.SQLITE_DELETE,
+];
 
 /** What is added to SQLite's own words for a refusal. */
 const refusalHints: Readonly<Record<Author, string>> = {
@@ -38,32 +47,42 @@ const refusalHints: Readonly<Record<Author, string>> = {
   query: ": a query cannot write, and may use only the program's own tables",
 };
 
-/** A statement of a command or a query. */
-interface Prepared {
-  readonly statement: StatementSync;
-  readonly isWrite: boolean;
-  readonly returnsRows: boolean;
+interface Prepared extends Executable {
+  readonly valueCount: number;
+  /** Whether it may write to an FTS5 table. */
+  readonly writesSearch: boolean;
 }
 
-type Row = Record<string, SqlValue>;
-
-/** The connection to a replica's database, through which a program's SQL can do only what the rules allow. */
+/**
+ * The connection to a replica's database, through which a program's SQL can do only what the rules allow. What a
+ * statement does never depends on what this connection has run before, since that differs between replicas.
+ */
 export class Connection {
   readonly database: DatabaseSync;
-  /** The values and the counts of changes of the writes since the last `as` began. */
-  writes: unknown[] = [];
   /** Is added to an error in the SQL, such as a missing table. It differs between replicas, so no function sees it. */
   hint = "";
   readonly #own = new Map<string, StatementSync>();
   /** A statement is authorized when it is prepared, so commands and queries share none. */
-  #prepared = { command: new WeakMap<object, Prepared>(), query: new WeakMap<object, Prepared>() };
+  #prepared = newCaches();
   readonly #handles = { command: this.#handleFor("command"), query: this.#handleFor("query") };
+  /** The format of the group, whose rules apply. packages/typed/FORMAT.md lists them. */
+  #format = 1;
   #author: Author = "own";
-  /** The tables, in lower case, to which the latest statement or step may write. */
-  readonly #written = new Set<string>();
-  #searchTables: readonly string[] = [];
-  /** A failure of this replica, which the program may have caught. */
-  #fault: RaftError | undefined;
+  /** What the authorizer has seen of the latest statement or step: the tables it may write, in lower case, and its triggers. */
+  readonly #seen = { written: new Set<string>(), triggers: new Set<string>() };
+  #search: { readonly tables: readonly string[]; readonly rowidQueries: readonly string[] } = {
+    tables: [],
+    rowidQueries: [],
+  };
+  /** The state of the running function of the program's. */
+  #call: {
+    readonly writes?: WriteChecksum | undefined;
+    hasWrittenSearch?: boolean;
+    isExecuting?: boolean;
+    isTainted?: boolean;
+  } = {};
+  /** The error that ends that function even if it is caught. A `RaftError` is a fault of this replica. */
+  #fatal: Error | undefined;
 
   /** Throws SQLite's error. */
   constructor(path: string) {
@@ -73,16 +92,18 @@ export class Connection {
       limits: { length: bytesMax },
     });
     replaceDateFunctions(this.database);
-    const writing: readonly number[] = [
-      constants.SQLITE_INSERT,
-      constants.SQLITE_UPDATE,
-      constants.SQLITE_DELETE,
-    ];
-    this.database.setAuthorizer((action, first, second, schema) => {
-      if (writing.includes(action)) this.#written.add(String(first).toLowerCase());
+    this.database.setAuthorizer((action, first, second, schema, inner) => {
+      if (writing.includes(action)) this.#seen.written.add(String(first).toLowerCase());
+      if (inner !== null) this.#seen.triggers.add(inner);
+      // FTS5 prepares statements on the view with its content, and would use them for commands too.
+      const isOfView =
+        inner !== null && action === constants.SQLITE_FUNCTION && this.#call.isExecuting === true;
+      if (isOfView && this.#author === "query" && isInexact(second ?? "")) {
+        this.#call.isTainted = true;
+      }
       // The `rank` of FTS5 has settings that outlive a rollback, and reports a wrong command as a damaged file.
       const isRank =
-        second === "rank" && this.#author !== "query" && this.#searchTables.includes(first ?? "");
+        second === "rank" && this.#author !== "query" && this.#search.tables.includes(first ?? "");
       const isFine =
         !isRank && isAllowed(this.#author, action, first ?? "", second ?? "", schema ?? "");
       return isFine ? constants.SQLITE_OK : constants.SQLITE_DENY;
@@ -94,63 +115,151 @@ export class Connection {
     return this.#own.getOrInsertComputed(sql, () => this.database.prepare(sql));
   }
 
-  /** Runs a function of the program's. Whatever that catches, this throws `storage_failed` after a fault. */
-  as<T>(author: "command" | "query", work: (db: SqlWriter) => T): T {
+  /** From now on, the rules of `format` apply. */
+  useFormat(format: number): void {
+    [this.#format, this.#prepared] = [format, newCaches()];
+  }
+
+  /**
+   * Runs a function of the program's, and adds its writes to `writes`. A command must run in a savepoint. Whatever
+   * the function catches, this throws `storage_failed` or `corrupt` after a fault.
+   */
+  as<T>(author: "command" | "query", work: (db: SqlWriter) => T, writes?: WriteChecksum): T {
+    const call = (this.#call = { writes, hasWrittenSearch: false, isTainted: false });
     try {
-      return this.#during(author, () => work(this.#handles[author]));
+      const result = this.#during(author, () => work(this.#handles[author]));
+      // FTS5 writes its index at the next savepoint, and an error of that must be this command's.
+      if (call.hasWrittenSearch) this.#guarded(() => this.own("SAVEPOINT flush").run(), author);
+      return result;
     } catch (error) {
       if (error instanceof SqliteError && error.errcode === 1) error.message += this.hint;
       throw error;
+    } finally {
+      if (call.isTainted) this.reset();
     }
   }
 
   /** Whether `error` is the fault of this replica that `as` or `runStep` has just thrown. */
   isFault(error: unknown): boolean {
-    return this.#fault !== undefined && error === this.#fault;
+    return error instanceof RaftError && error === this.#fatal;
   }
 
-  /** Runs the statements of a step of the schema, in a transaction with foreign keys off. Throws as `as` does. */
+  /**
+   * Runs the statements of a step of the schema, in a transaction with foreign keys off. Throws as `as` does.
+   * `reset` must follow the end of that transaction.
+   */
   runStep(sql: string): void {
     const { database } = this;
-    const phase = <T>(author: Author, work: () => T): T =>
-      this.#during(author, () => this.#guarded(work));
-    this.#prepared = { command: new WeakMap(), query: new WeakMap() };
-    const earlierKeys = phase("own", () => {
+    const earlierKeys = this.#phase("own", () => {
       checkedWordsOf(sql);
       unguardRowids(database);
       return new Set(referencesOf(database).map(({ key }) => key));
     });
-    this.#written.clear();
-    phase("step", () => database.exec(sql));
-    phase("own", () => {
+    const written = new Set<string>();
+    for (const statement of this.#format === 1 ? [sql] : statementsOf(sql)) {
+      this.#seen.written.clear();
+      try {
+        if (this.#format === 1) this.#phase("step", () => database.exec(statement));
+        else this.#runChecked(statement);
+      } catch (error) {
+        if (error instanceof SqliteError) {
+          error.message += `, in ${shortened(statement.trim().replaceAll(/\s+/g, " "), 120)}`;
+        }
+        throw error;
+      }
+      for (const table of this.#seen.written) written.add(table);
+    }
+    this.#phase("own", () => {
       const touched = referencesOf(database).filter(
         ({ child, parent, key }) =>
-          this.#written.has(child) || this.#written.has(parent) || !earlierKeys.has(key),
+          written.has(child) || written.has(parent) || !earlierKeys.has(key),
       );
       checkContents(database, touched);
       this.guard();
+      this.own("SAVEPOINT flush").run();
     });
   }
 
   /** Fits the rules to the tables. This must precede the first command. */
   guard(): void {
     guardRowids(this.database);
-    this.#searchTables = tablesWhere(this.database, "type = 'virtual'");
+    this.#findSearchTables();
+  }
+
+  /** Makes this connection like a new one: SQLite reads the schema again, and FTS5 its settings. */
+  reset(): void {
+    this.#prepared = newCaches();
+    this.database.exec("PRAGMA writable_schema = RESET");
+    this.#findSearchTables();
+  }
+
+  #findSearchTables(): void {
+    const tables = tablesWhere(this.database, "type = 'virtual'");
+    this.#search = { tables, rowidQueries: searchRowidQueries(this.database) };
+  }
+
+  /** Runs one statement of a step by the rules of format 2. */
+  #runChecked(sql: string): void {
+    const { database } = this;
+    // These read the schema, but pass none of it on.
+    const isOfSchema = /^(alter|drop)\b/i.test(sql);
+    if (!isOfSchema) this.#phase("step", () => this.#checkReach(sql));
+    this.#phase("step", () => database.exec(sql));
+    const written = new Set(this.#seen.written);
+    this.#phase("own", () => {
+      if (!isOfSchema && [...written].some((table) => table.startsWith("sqlite_stat"))) {
+        throw refusal("a step cannot change the statistics of SQLite");
+      }
+      if (isOfSchema || /^create\b/i.test(sql)) this.#findSearchTables();
+      else checkRowids(database, (table) => written.has(table));
+      if (this.#hasGreatestSearchRowid()) throw rowidRefusal();
+    });
+  }
+
+  /** Throws `SqliteError` if `sql`, or a trigger that it fires, reaches what differs between replicas. */
+  #checkReach(sql: string): void {
+    const { database } = this;
+    const [author, { tables }] = [this.#author, this.#search];
+    this.#seen.triggers.clear();
+    // A pragma takes effect as soon as it is prepared, so this statement too must pass the authorizer.
+    const program = database.prepare(`EXPLAIN ${sql}`).all();
+    this.#author = "own";
+    try {
+      checkReach(database, program, tables);
+      if (author !== "command" || tables.length === 0) return;
+      checkSearchSettings(sql, tables);
+      for (const name of [...this.#seen.triggers]) {
+        const trigger = this.own(
+          "SELECT sql FROM sqlite_schema WHERE type = 'trigger' AND name = ?",
+        ).get(name);
+        checkSearchSettings(String(trigger?.["sql"] ?? ""), tables);
+      }
+    } finally {
+      this.#author = author;
+    }
+  }
+
+  #hasGreatestSearchRowid(): boolean {
+    return this.#search.rowidQueries.some((sql) => this.own(sql).get() !== undefined);
+  }
+
+  #phase<T>(author: Author, work: () => T): T {
+    return this.#during(author, () => this.#guarded(work, author));
   }
 
   #during<T>(author: Author, work: () => T): T {
-    [this.#author, this.#fault, this.writes] = [author, undefined, []];
+    [this.#author, this.#fatal] = [author, undefined];
     try {
       return work();
     } finally {
       this.#author = "own";
-      // A fault takes the place of any result, and of any error.
-      this.#throwFault();
+      // That error takes the place of any result, and of any other error.
+      this.#throwFatal();
     }
   }
 
-  #throwFault(): void {
-    if (this.#fault !== undefined) throw this.#fault;
+  #throwFatal(): void {
+    if (this.#fatal !== undefined) throw this.#fatal;
   }
 
   #handleFor(author: "command" | "query"): SqlWriter {
@@ -158,8 +267,9 @@ export class Connection {
       if (this.#author !== author) {
         throw new TypeError("db can be used only until its function returns");
       }
-      return this.#guarded(() =>
-        this.#execute(this.#prepare(author, sql, values.length), values.map(bound), rowsMax),
+      return this.#guarded(
+        () => this.#execute(this.#prepare(author, sql, values.length), values, rowsMax),
+        author,
       );
     };
     const handle = {
@@ -175,86 +285,68 @@ export class Connection {
 
   #prepare(author: "command" | "query", sql: TemplateStringsArray, valueCount: number): Prepared {
     const known = this.#prepared[author].get(sql);
-    if (known !== undefined) return known;
+    if (known?.valueCount === valueCount) return known;
     if (!Array.isArray(sql?.raw) || !Object.isFrozen(sql)) {
       throw new TypeError(
         "write the statement as a tagged template, without parentheses: db.run`…`",
       );
     }
+    if (this.#format > 1) checkEscapes(sql);
     const text = sql.join(" ? ");
-    const words = checkedWordsOf(text);
-    checkStatement(words, valueCount);
-    this.#written.clear();
+    checkStatement(checkedWordsOf(text), valueCount);
+    const { written } = this.#seen;
+    written.clear();
     const statement = this.database.prepare(text);
-    const [isWrite, returnsRows] = [this.#written.size > 0, statement.columns().length > 0];
-    return this.#prepared[author].getOrInsert(sql, { statement, isWrite, returnsRows });
+    const writesSearch = this.#search.tables.some((table) => written.has(table.toLowerCase()));
+    const prepared = {
+      statement,
+      valueCount,
+      isWrite: written.size > 0,
+      returnsRows: statement.columns().length > 0,
+      writesSearch,
+    };
+    if (this.#format > 1) this.#checkReach(text);
+    this.#prepared[author].set(sql, prepared);
+    return prepared;
   }
 
-  /** Keeps the first `rowsMax` rows. A write runs to its end, where its constraints are checked. */
-  #execute(
-    { statement, isWrite, returnsRows }: Prepared,
-    values: SQLInputValue[],
-    rowsMax: number,
-  ) {
-    const rows: Row[] = [];
-    let [changes, bytes] = [0, 0];
-    if (returnsRows) {
-      for (const found of statement.iterate(...values)) {
-        if (isWrite) changes += 1;
-        if (rows.length < rowsMax) bytes += addRow(rows, found);
-        if (rows.length > rowCountMax || bytes > bytesMax) {
-          throw new RangeError(
-            `a statement returns at most ${rowCountMax} rows and ${bytesMax} bytes: add a LIMIT`,
-          );
-        }
-        if (!isWrite && rows.length >= rowsMax) break;
+  #execute(prepared: Prepared, given: readonly unknown[], rowsMax: number): Outcome {
+    const [call, values] = [this.#call, given.map(bound)];
+    call.hasWrittenSearch ||= prepared.writesSearch;
+    call.isExecuting = true;
+    try {
+      const outcome = execute(prepared, values, rowsMax);
+      if (prepared.isWrite) call.writes?.add(outcome.changes, values);
+      return outcome;
+    } finally {
+      call.isExecuting = false;
+      // The statement may have drawn rowids at random, and only the rollback of the command undoes it.
+      if (prepared.writesSearch && this.#format > 1 && this.#hasGreatestSearchRowid()) {
+        this.#fatal = rowidRefusal();
       }
-    } else changes = Number(statement.run(...values).changes);
-    if (isWrite) this.writes.push(changes, ...values);
-    return { rows, changes };
+    }
   }
 
   /** Tells the errors of the SQL from the faults of this replica, after which nothing more runs. */
-  #guarded<T>(work: () => T): T {
-    this.#throwFault();
+  #guarded<T>(work: () => T, author: Author): T {
+    this.#throwFatal();
     try {
       return work();
     } catch (error) {
       const errcode = errcodeOf(error);
       const isCommon =
         errcode === undefined || errcode === wrongFtsCommand || commonCodes.has(errcode & 0xff);
-      if (!isCommon || (this.#author !== "query" && !this.database.isTransaction)) {
-        throw (this.#fault = faultIn(String(this.database.location()), error));
+      if (!isCommon || (author !== "query" && !this.database.isTransaction)) {
+        throw (this.#fatal = faultIn(String(this.database.location()), error));
       }
       if (errcode === undefined || error instanceof SqliteError) throw error;
       const message = messageOf(error);
       const isRefused = /not authorized|is prohibited/.test(message);
-      throw new SqliteError(isRefused ? message + refusalHints[this.#author] : message, errcode);
+      throw new SqliteError(isRefused ? message + refusalHints[author] : message, errcode);
     }
   }
 }
 
-/** `value` as SQLite must get it. Left alone, a whole number would be a `REAL`, and a `Date` would be `NULL`. */
-function bound(value: unknown): SQLInputValue {
-  if (typeof value === "boolean" || Number.isSafeInteger(value)) return BigInt(Number(value));
-  if (typeof value === "number" && !Number.isNaN(value)) return value;
-  if (typeof value === "string" && value.isWellFormed()) return value;
-  if (value === null || typeof value === "bigint" || value instanceof Uint8Array) return value;
-  const kind = typeof value === "string" ? "a string with half a character" : shown(value);
-  throw new TypeError(
-    `a statement takes null, booleans, numbers, bigints, strings and Uint8Arrays: got ${kind}`,
-  );
-}
-
-/** Adds `found` to `rows` as an ordinary object, and returns roughly how many bytes it has. */
-function addRow(rows: Row[], found: Row): number {
-  const row: Row = {};
-  let bytes = 0;
-  for (const [name, value] of Object.entries(found)) {
-    const isSmall = typeof value === "bigint" && Number.isSafeInteger(Number(value));
-    put(row, name, isSmall ? Number(value) : value);
-    bytes += typeof value === "string" || value instanceof Uint8Array ? 8 + value.length : 8;
-  }
-  rows.push(row);
-  return bytes;
+function newCaches(): Readonly<Record<"command" | "query", WeakMap<object, Prepared>>> {
+  return { command: new WeakMap(), query: new WeakMap() };
 }

@@ -1,6 +1,8 @@
 // What a database must be like after a step of the schema, and when it founds a group.
 import { constants, DatabaseSync } from "node:sqlite";
-import { checkedWordsOf, isAllowed, refusal } from "./rules.ts";
+import type { SqliteError } from "./api.ts";
+import { isAllowed, refusal } from "./rules.ts";
+import { checkedWordsOf } from "./text.ts";
 
 /** After the greatest rowid, SQLite draws one at random, or ends the transaction. No count gets from here to there. */
 const rowidMax = 2n ** 63n - 2n ** 53n;
@@ -39,13 +41,37 @@ export function checkContents(
       throw refusal(`a row of ${child} refers to no row of ${String(parent)}`);
     }
   }
-  const sources = tablesWithRowids(database).map((table) => `${table} WHERE _rowid_`);
-  if (tablesWhere(database, "name = 'sqlite_sequence'").length > 0) {
-    sources.push("sqlite_sequence WHERE seq");
-  }
+  checkRowids(database, () => true);
+}
+
+/** Throws `SqliteError` if a table for whose name in lower case `isChecked` holds has a rowid above the limit. */
+export function checkRowids(database: DatabaseSync, isChecked: (table: string) => boolean): void {
+  const sources = [
+    ...tablesWithRowids(database),
+    ...tablesWhere(database, "name = 'sqlite_sequence'"),
+  ]
+    .filter((table) => isChecked(table.toLowerCase()))
+    .map(
+      (table) => `${quotedName(table)} WHERE ${table === "sqlite_sequence" ? "seq" : "_rowid_"}`,
+    );
   if (sources.some((source) => database.prepare(`SELECT 1 FROM ${source} > ${rowidMax}`).get())) {
-    throw refusal(`a rowid must be at most ${rowidMax}`);
+    throw rowidRefusal();
   }
+}
+
+/**
+ * Queries that each find a row if an FTS5 table has the greatest rowid. Such a table can have no trigger, and may
+ * have rows above the limit.
+ */
+export function searchRowidQueries(database: DatabaseSync): string[] {
+  const condition = "type = 'shadow' AND (name GLOB '*_content' OR name GLOB '*_docsize')";
+  return tablesWhere(database, condition).map(
+    (table) => `SELECT 1 FROM ${quotedName(table)} WHERE _rowid_ = ${2n ** 63n - 1n}`,
+  );
+}
+
+export function rowidRefusal(): SqliteError {
+  return refusal(`a rowid must be at most ${rowidMax}`);
 }
 
 /** The authorizer does not see all expressions of a table that was altered or imported, so each is made again. */
@@ -77,7 +103,7 @@ export function guardRowids(database: DatabaseSync): void {
   for (const [at, table] of tablesWithRowids(database).entries()) {
     for (const event of ["INSERT", "UPDATE"]) {
       database.exec(`
-        CREATE TEMP TRIGGER quorate_${event}_${at} BEFORE ${event} ON main.${table} WHEN NEW._rowid_ > ${rowidMax}
+        CREATE TEMP TRIGGER quorate_${event}_${at} BEFORE ${event} ON main.${quotedName(table)} WHEN NEW._rowid_ > ${rowidMax}
         BEGIN SELECT RAISE(ABORT, 'a rowid must be at most ${rowidMax}'); END`);
     }
   }
@@ -96,9 +122,13 @@ export function tablesWhere(database: DatabaseSync, condition: string): string[]
   return Array.from(database.prepare(sql).iterate(), ({ name }) => String(name));
 }
 
-/** Their names are quoted. */
+/** `name` as an identifier in SQL. */
+export function quotedName(name: string): string {
+  return `"${name.replaceAll('"', '""')}"`;
+}
+
 function tablesWithRowids(database: DatabaseSync): string[] {
   const condition =
     "type = 'table' AND NOT wr AND name NOT GLOB 'sqlite_*' AND name NOT GLOB 'quorate_*'";
-  return tablesWhere(database, condition).map((name) => `"${name.replaceAll('"', '""')}"`);
+  return tablesWhere(database, condition);
 }

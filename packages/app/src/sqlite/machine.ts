@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { type Entry, type LogIndex, messageOf, RaftError } from "@quorate/core";
+import { assert, type Entry, joinChunks, type LogIndex, messageOf, RaftError } from "@quorate/core";
 import {
   Alerts,
   type DurableBatch,
@@ -7,6 +7,7 @@ import {
   type DurableStateMachine,
   exactlyOnce,
   hasSessionHead,
+  inBackground,
   machineFolders,
   type StateMachine,
   withRegistry,
@@ -18,24 +19,26 @@ import {
   DefinedMachine,
   type Definition,
   encodeData,
-  ownFormats,
   type Platform,
   type ReplicatedQuery,
+  sqliteFormats,
   type StateFunction,
   type Step,
+  stepNumberOf,
   type TypedFormat,
   TypedRegistry,
 } from "@quorate/typed";
 import { crc32c } from "@quorate/wire";
 import type { Connection } from "./connection.ts";
 import { checkContents } from "./contents.ts";
-import { errcodeOf } from "./faults.ts";
+import { errcodeOf, faultIn } from "./faults.ts";
 import { DatabaseFiles } from "./files.ts";
+import { WriteChecksum } from "./write-checksum.ts";
 
 /** A function that blocks the event loop for this many milliseconds causes a warning. */
 const slowMs = 500;
-/** The name of a step in the log, with its number. */
-const stepName = /^step (\d+) of the schema \([0-9a-f]+\)$/;
+/** How many characters are kept of why a step has failed. Each batch stores them again. */
+const reasonLengthMax = 500;
 /** SQLite's result code for a file that is no database. */
 const notADatabase = 26;
 
@@ -44,10 +47,10 @@ const ownTables = `
   CREATE TABLE IF NOT EXISTS quorate_state AS SELECT 1 AS format, 0 AS applied, 0 AS digest, NULL AS registry;
   CREATE TABLE IF NOT EXISTS quorate_sessions (key TEXT PRIMARY KEY, value BLOB NOT NULL);`;
 
-/** How a command or a step has ended. It has `writes` unless it has thrown. */
+/** How a command or a step has ended. */
 interface Attempt {
   readonly bytes: Uint8Array;
-  readonly writes?: readonly unknown[];
+  readonly isThrown: boolean;
   readonly thrown?: unknown;
 }
 
@@ -55,7 +58,7 @@ interface Attempt {
 export function stepOf(text: string, at: number): Step {
   const sql = text.replaceAll("\r\n", "\n");
   const hash = createHash("sha256").update(sql).digest("hex").slice(0, 16);
-  return { name: `step ${at + 1} of the schema (${hash})`, args: [sql] };
+  return { name: `step ${at + 1} of the schema (${hash})`, sql };
 }
 
 /** Opens the state machine of `definition` on the database in `dir`. */
@@ -67,7 +70,7 @@ export async function openSqliteMachine(
   const files = await DatabaseFiles.open(dir);
   const inner = new SqliteMachine(files, definition, platform);
   try {
-    inner.load();
+    inner.start();
   } catch (error) {
     await files.close();
     throw error;
@@ -124,10 +127,10 @@ class SqliteMachine
   readonly #files: DatabaseFiles;
   readonly #alerts: Alerts;
   #appliedIndex: LogIndex = 0;
-  /** A running checksum of what all commands have written and returned. */
-  #digest = 0;
-  /** Why the next step has failed, if it has since this replica started. */
-  #stepFailure: string | undefined;
+  /** The format of the group, which selects the rules for SQL and the digest. */
+  #format = 1;
+  /** The digest of format 1: a running checksum of what all commands have written and returned. */
+  #checksum = 0;
 
   readonly snapshots: DurableSnapshots = {
     kind: "durable",
@@ -140,7 +143,7 @@ class SqliteMachine
     pinForBackup: () => this.#files.pinForBackup(),
     restore: async (chunks, index) => {
       await this.#files.replace(chunks, (incoming) => adopt(incoming, index)).catch(refuseOther);
-      this.load();
+      this.#load();
     },
     inbox: {
       store: (chunks, index) =>
@@ -150,31 +153,49 @@ class SqliteMachine
       has: (index) => this.#files.inbox.has(index),
       restore: async (index) => {
         await this.#files.replaceFromInbox(index);
-        this.load();
+        this.#load();
       },
       keepOnly: (index) => this.#files.inbox.keepOnly(index),
     },
   };
 
+  readonly digest = inBackground(() => {
+    if (this.#format === 1) return bytesOf(this.#checksum);
+    const steps = bytesOf(crc32c(encodeData(this.#stepsDone())));
+    return this.#files.digest().then((rows) => rows && joinChunks([rows, steps]));
+  });
+
   constructor(files: DatabaseFiles, definition: Definition, platform: Platform) {
-    super(definition, platform, ownFormats);
+    super(definition, platform, sqliteFormats);
     this.#files = files;
     this.#alerts = new Alerts({ windowMs: 60_000 }, platform.clock);
   }
 
+  /** Goes on from what the database has. Throws as `#load` does. */
+  start(): void {
+    this.#load();
+    this.failureAtStart = this.registry.steps.failure?.index;
+  }
+
   /** Reads what the database says about the log. Throws unless this version can go on from there. */
-  load(): void {
+  #load(): void {
     const { connection } = this.#files;
-    connection.database.exec(ownTables);
-    const { format, applied, digest, registry } =
-      connection.own("SELECT * FROM quorate_state").get() ?? {};
-    if (format !== 1n) {
+    const { format, applied, digest, registry } = this.#withFaults(() => {
+      connection.database.exec(ownTables);
+      return connection.own("SELECT * FROM quorate_state").get() ?? {};
+    });
+    if (!(Number(format) <= this.formats.newest)) {
       throw new RaftError(
         "unsupported_version",
         "the database is of a later version of Quorate: upgrade this node",
       );
     }
-    [this.#appliedIndex, this.#digest] = [Number(applied), Number(digest)];
+    [this.#appliedIndex, this.#format, this.#checksum] = [
+      Number(applied),
+      Number(format),
+      Number(digest),
+    ];
+    connection.useFormat(this.#format);
     this.registry.restore(registry instanceof Uint8Array ? decodeData(registry) : undefined);
     const edited = this.#stepsDone().find((name) => !this.registry.names.has(name));
     if (edited !== undefined) {
@@ -192,40 +213,29 @@ class SqliteMachine
   apply(entries: readonly Entry[], batch: DurableBatch): readonly Uint8Array[] {
     const { connection } = this.#files;
     const [only, second] = entries;
-    const isStep = only && !second && stepName.test(this.registry.nameOf(only.data) ?? "");
-    // With foreign keys on, the usual way to rebuild a table would delete the rows that refer to it.
-    if (isStep) connection.database.exec("PRAGMA foreign_keys = OFF");
-    connection.own("BEGIN IMMEDIATE").run();
-    try {
-      const results = entries.map((entry) => this.#applyOne(entry));
-      for (const { key, value } of batch.sessionChanges(results)) {
-        if (value === undefined) {
-          connection.own("DELETE FROM quorate_sessions WHERE key = ?").run(key);
-        } else connection.own(savingSession).run(key, value);
+    const isStep =
+      only && !second && stepNumberOf(this.registry.nameOf(only.data) ?? "") !== undefined;
+    assert(batch.index > this.#appliedIndex, "I5: a database applies each entry once");
+    return this.#withFaults(() => {
+      // With foreign keys on, the usual way to rebuild a table would delete the rows that refer to it.
+      if (isStep) connection.database.exec("PRAGMA foreign_keys = OFF");
+      try {
+        return this.#applyBatch(entries, batch);
+      } finally {
+        if (connection.database.isTransaction) connection.own("ROLLBACK").run();
+        if (isStep) {
+          connection.database.exec("PRAGMA foreign_keys = ON");
+          connection.reset();
+        }
       }
-      const state = [BigInt(batch.index), BigInt(this.#digest), encodeData(this.registry.save())];
-      connection
-        .own("UPDATE quorate_state SET applied = ?, digest = ?, registry = ?")
-        .run(...state);
-      connection.own("COMMIT").run();
-      this.#appliedIndex = batch.index;
-      this.#files.onCommit();
-      return results;
-    } finally {
-      if (connection.database.isTransaction) connection.own("ROLLBACK").run();
-      if (isStep) connection.database.exec("PRAGMA foreign_keys = ON");
-    }
+    });
   }
 
   sessionRecords(): Uint8Array[] {
-    const rows = this.#files.connection.own("SELECT value FROM quorate_sessions").all();
+    const rows = this.#withFaults(() =>
+      this.#files.connection.own("SELECT value FROM quorate_sessions").all(),
+    );
     return rows.flatMap(({ value }) => (value instanceof Uint8Array ? [value] : []));
-  }
-
-  digest(): Uint8Array {
-    const view = new DataView(new ArrayBuffer(4));
-    view.setUint32(0, this.#digest);
-    return new Uint8Array(view.buffer);
   }
 
   memoryBytes(): number {
@@ -237,7 +247,7 @@ class SqliteMachine
   }
 
   protected usedFormat(): number {
-    return 1;
+    return this.#format;
   }
 
   protected newFields(): ReadonlyMap<string, unknown> {
@@ -256,85 +266,149 @@ class SqliteMachine
     format: TypedFormat,
   ): unknown {
     const { connection } = this.#files;
-    connection.own("BEGIN IMMEDIATE").run();
-    try {
-      const { bytes, writes } = this.#attempt(format, () =>
-        connection.as("command", (db) => format.encodeReturned(run(db, args))),
-      );
-      return [bytes, writes];
-    } finally {
-      if (connection.database.isTransaction) connection.own("ROLLBACK").run();
-    }
+    const writes = new WriteChecksum();
+    return this.#withFaults(() => {
+      connection.own("BEGIN IMMEDIATE").run();
+      try {
+        const { bytes, isThrown } = this.#command(run, args, format, writes);
+        return [bytes, isThrown || writes.end(0)];
+      } finally {
+        if (connection.database.isTransaction) connection.own("ROLLBACK").run();
+      }
+    });
   }
 
   protected listen(): void {
     throw new RaftError("invalid_argument", "a database has no onApplied: use a live query");
   }
 
-  #applyOne({ index, data }: Entry): Uint8Array {
+  #applyBatch(entries: readonly Entry[], batch: DurableBatch): readonly Uint8Array[] {
     const { connection } = this.#files;
+    connection.own("BEGIN IMMEDIATE").run();
+    const results = entries.map((entry) => this.#applyOne(entry));
+    assert(connection.database.isTransaction, "no command ends the transaction of its batch");
+    for (const { key, value } of batch.sessionChanges(results)) {
+      if (value === undefined) {
+        connection.own("DELETE FROM quorate_sessions WHERE key = ?").run(key);
+      } else connection.own(savingSession).run(key, value);
+    }
+    connection
+      .own("UPDATE quorate_state SET format = ?, applied = ?, digest = ?, registry = ?")
+      .run(
+        ...[this.#format, batch.index, this.#checksum].map(BigInt),
+        encodeData(this.registry.save()),
+      );
+    connection.own("COMMIT").run();
+    this.#appliedIndex = batch.index;
+    this.#files.onCommit();
+    return results;
+  }
+
+  #applyOne({ index, data }: Entry): Uint8Array {
     const format = this.formats.of("command", data);
     const { name, args, fields } = format.decodeCommand(data);
     // Only state in memory has initial fields. Its commands would do something else here.
     if (fields !== undefined) throw ofOtherState("log");
     if (name === undefined) {
+      if (format.number > this.#format) this.#switchTo(format.number);
       this.registry.add(args[0], args[1], index);
       return format.encodeReturned(undefined);
     }
-    if (stepName.test(name)) return this.#applyStep(name, String(args[0]), index, format);
+    if (stepNumberOf(name) !== undefined) return this.#applyStep(name, args, index, format);
     const run = this.use(name, index);
-    const { bytes, writes } = this.#timed(name, () =>
-      this.#attempt(format, () =>
-        connection.as("command", (db) => format.encodeReturned(run(db, args))),
-      ),
-    );
+    const writes = this.#format === 1 ? new WriteChecksum() : undefined;
+    const { bytes, isThrown } = this.#timed(name, () => this.#command(run, args, format, writes));
     // The text of an error may differ between versions, and a command that has thrown has changed nothing.
-    if (writes !== undefined) {
-      this.#digest = crc32c(bytes, crc32c(encodeData(writes), this.#digest));
+    if (writes !== undefined && !isThrown) {
+      this.#checksum = crc32c(bytes, writes.end(this.#checksum));
     }
     return bytes;
   }
 
+  #switchTo(format: number): void {
+    [this.#format, this.#checksum] = [format, 0];
+    this.#files.connection.useFormat(format);
+    // Members of 0.11.0 have recorded no failure, and the step may pass the new rules.
+    this.registry.steps.failure = undefined;
+    this.#updateHint();
+  }
+
   /** The SQL comes from the log, since a step that has failed may have been edited since. */
-  #applyStep(name: string, sql: string, index: LogIndex, format: TypedFormat): Uint8Array {
+  #applyStep(
+    name: string,
+    [sql, after]: readonly unknown[],
+    index: LogIndex,
+    format: TypedFormat,
+  ): Uint8Array {
     const { registry } = this;
+    const { failure } = registry.steps;
     const done = format.encodeReturned(undefined);
     if (registry.migrations.has(name)) return done;
-    const { bytes, writes, thrown } = this.#attempt(format, () => {
-      const isNext = Number(stepName.exec(name)?.[1]) === this.#stepsDone().length + 1;
+    // Each member proposes the step, and only an entry that knows of the last failure is a new attempt.
+    if (this.#format > 1 && failure?.name === name && failure.index !== after) {
+      return format.encodeThrown(new Error(failure.reason), this.definition.errors);
+    }
+    const { bytes, isThrown, thrown } = this.#attempt(format, () => {
+      const isNext = stepNumberOf(name) === this.#stepsDone().length + 1;
       if (!isNext) throw new Error("it does not follow the steps that have run");
-      this.#timed(name, () => this.#files.connection.runStep(sql));
+      this.#timed(name, () => this.#files.connection.runStep(String(sql)));
       return done;
     });
-    if (writes === undefined && registry.names.has(name)) {
-      this.#stepFailure = messageOf(thrown);
-      const reason = `${name} has failed, and has changed nothing: ${this.#stepFailure}. Correct the step, or the data`;
-      if (this.#alerts.note(name)) registry.warn?.(new RaftError("invalid_argument", reason));
-    } else if (writes !== undefined) {
+    if (isThrown) {
+      registry.steps.failure = { name, index, reason: messageOf(thrown).slice(0, reasonLengthMax) };
+      const reason = `${name} has failed, and has changed nothing: ${messageOf(thrown)}. Edit the step, or correct the data and restart a member`;
+      if (registry.names.has(name) && this.#alerts.note(name)) {
+        registry.warn?.(new RaftError("invalid_argument", reason));
+      }
+    } else {
       if (!registry.names.has(name)) throw cannotApply(name, index);
-      registry.uses.set(name, index);
-      registry.migrations.add(name);
-      this.#digest = crc32c(encodeData(name), this.#digest);
-      this.#stepFailure = undefined;
+      registry.onStepDone(name, index);
+      if (this.#format === 1) this.#checksum = crc32c(encodeData(name), this.#checksum);
     }
     this.#updateHint();
     return bytes;
   }
 
-  /** Runs `work` in a savepoint. If it throws, there are no `writes`. Throws only a fault of this replica. */
+  #command(
+    run: StateFunction,
+    args: readonly unknown[],
+    format: TypedFormat,
+    writes: WriteChecksum | undefined,
+  ): Attempt {
+    const { connection } = this.#files;
+    return this.#attempt(format, () =>
+      connection.as("command", (db) => format.encodeReturned(run(db, args)), writes),
+    );
+  }
+
+  /** Runs `work` in a savepoint, which is rolled back if it throws. Throws only a fault of this replica. */
   #attempt(format: TypedFormat, work: () => Uint8Array): Attempt {
     const { connection } = this.#files;
     let attempt: Attempt;
     connection.own("SAVEPOINT command").run();
     try {
-      attempt = { bytes: work(), writes: connection.writes };
+      attempt = { bytes: work(), isThrown: false };
     } catch (thrown) {
       if (connection.isFault(thrown)) throw thrown;
-      attempt = { bytes: format.encodeThrown(thrown, this.definition.errors), thrown };
+      attempt = {
+        bytes: format.encodeThrown(thrown, this.definition.errors),
+        isThrown: true,
+        thrown,
+      };
       connection.own("ROLLBACK TO command").run();
     }
     connection.own("RELEASE command").run();
     return attempt;
+  }
+
+  /** Runs Quorate's own statements. Whatever SQLite throws at those is a fault of this replica. */
+  #withFaults<T>(work: () => T): T {
+    try {
+      return work();
+    } catch (error) {
+      if (errcodeOf(error) === undefined) throw error;
+      throw faultIn(String(this.#files.connection.database.location()), error);
+    }
   }
 
   #timed<T>(name: string, work: () => T): T {
@@ -349,18 +423,19 @@ class SqliteMachine
   }
 
   #stepsDone(): string[] {
-    return [...this.registry.migrations].filter((name) => stepName.test(name));
+    return [...this.registry.migrations].filter((name) => stepNumberOf(name) !== undefined);
   }
 
   #updateHint(): void {
-    const count = this.#stepsDone().length;
-    const why =
-      this.#stepFailure === undefined
-        ? "has not run yet, and needs every member to have it"
-        : `has failed: ${this.#stepFailure}`;
-    this.#files.connection.hint =
-      count < this.definition.steps.length ? ` (step ${count + 1} of the schema ${why})` : "";
+    const step = this.registry.pendingStep;
+    this.#files.connection.hint = step === undefined ? "" : ` (${step.text})`;
   }
+}
+
+function bytesOf(checksum: number): Uint8Array {
+  const view = new DataView(new ArrayBuffer(4));
+  view.setUint32(0, checksum);
+  return new Uint8Array(view.buffer);
 }
 
 const savingSession =

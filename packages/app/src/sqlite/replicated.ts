@@ -5,27 +5,28 @@ import {
   type Callable,
   callsOf,
   definitionOf,
-  ownFormats,
   type ReplicatedOptions,
   type ReplicatedQuery,
+  sqliteFormats,
   type StateFunctions,
 } from "@quorate/typed";
 import { type WithHandler, withHandler } from "../typed/replicated.ts";
 import { SqliteError, type SqlReader, type SqlWriter } from "./api.ts";
 import { openSqliteMachine, stepOf } from "./machine.ts";
-import { checkedWordsOf } from "./rules.ts";
+import { checkedWordsOf } from "./text.ts";
 
 /** The options of `replicatedSqlite`. Those that it shares with `replicated` mean the same. */
 export interface ReplicatedSqliteOptions<Commands, Queries> extends Pick<
   ReplicatedOptions<SqlWriter, Commands, Queries>,
-  "errors" | "schemas" | "migrations" | "rehearse"
+  "errors" | "schemas" | "migrations" | "formatMax" | "rehearse"
 > {
   /**
    * The steps that make the tables, each with one or more SQL statements. A step runs once, before the first call
    * after every member has it. It runs in a transaction of its own, with foreign keys checked only at its end.
    *
    * Only add to this list. A replica does not start if a step that has run is edited or missing. A step that
-   * fails changes nothing, causes a warning, is tried again after a minute, and may be edited.
+   * fails changes nothing, and gives the finding `step_failed`. It is tried again when you edit it, or restart a member.
+   * A command that is deployed with a step is refused until that step has run.
    */
   readonly schema: readonly string[];
   /**
@@ -90,7 +91,7 @@ export function replicatedSqlite<Commands, Queries = unknown>(
   );
   const definition = { ...common, steps: options.schema.map(stepOf) };
   return withHandler({
-    ...callsOf<Commands, Queries>(definition, platform, ownFormats),
+    ...callsOf<Commands, Queries>(definition, platform, sqliteFormats),
     openIn: (dir: string) => openSqliteMachine(dir, definition, platform),
     newStateMachine() {
       refuse("a database needs a folder: give the definition to startReplica, a host or testGroup");

@@ -87,50 +87,14 @@ export function isAllowed(
   }
 }
 
+/** Whether only a query may call the function `name`. */
+export function isInexact(name: string): boolean {
+  return inexactFunction.test(name.toLowerCase());
+}
+
 function isListed(author: Author, name: string): boolean {
   if (exactFunctions.has(name) || name.startsWith("json")) return true;
-  return author === "query"
-    ? inexactFunction.test(name)
-    : author === "step" && alteringFunction.test(name);
-}
-
-/** What the authorizer does not see, or sees only when a table is used. */
-const refusedWords: readonly (readonly [RegExp, string])[] = [
-  [/\b(or|conflict|raise\s*\()\s*rollback\b/i, "would undo other commands too: use ABORT"],
-  [
-    /\binitially\s+deferred\b/i,
-    "would be checked only after the command has ended: order the statements instead",
-  ],
-  [
-    /\bcurrent_(date|time|timestamp)\b|\brandom(blob)?\s*\(/i,
-    "would differ between replicas: pass the value as an argument",
-  ],
-];
-
-/** Returns `sql` without its comments, strings and quoted names. Throws `SqliteError` for a word that is refused. */
-export function checkedWordsOf(sql: string): string {
-  const quoted = /'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|--[^\n]*|\/\*.*?(\*\/|$)/gs;
-  const words = sql.replaceAll(quoted, (text) => (/^[-/]/.test(text) ? " " : " _ "));
-  if (sql.includes("\0")) throw refusal("SQL must not contain a zero byte");
-  for (const [pattern, reason] of refusedWords) {
-    const [found] = pattern.exec(words) ?? [];
-    if (found !== undefined) throw refusal(`${found.replace(/\s*\($/, "()")} ${reason}`);
-  }
-  return words;
-}
-
-/** Throws `SqliteError` unless `words` are one statement about rows, with `valueCount` parameters. */
-export function checkStatement(words: string, valueCount: number): void {
-  if (!/^\s*(select|with|values|insert|replace|update|delete)\b/i.test(words)) {
-    throw refusal(
-      "a statement must read or change rows: put a change of the schema into the option schema",
-    );
-  }
-  if (/;\s*\S/.test(words)) throw refusal("a template has one statement: write one for each");
-  if ((words.match(/\?|(?<![\w$])[:@$#]\w/g) ?? []).length === valueCount) return;
-  throw refusal(
-    "write each value as ${value}, outside quotes and comments, and use no other parameters",
-  );
+  return author === "query" ? isInexact(name) : author === "step" && alteringFunction.test(name);
 }
 
 /** The error for SQL that Quorate refuses. */

@@ -5,7 +5,9 @@ import {
   type ChangeOptions,
   ForwardingReplica,
   type GivenMachine,
+  inBackground,
   innerOf,
+  runsInBackground,
   isPromiseLike,
   type MadeMachine,
   makeMachine,
@@ -126,7 +128,10 @@ export class ReplicaProcess extends TestProcess {
     };
     follow(machine, ["apply", "query"]);
     if (machine.snapshots?.kind !== "durable") return;
+    const digesting: { readonly digest?: () => Uint8Array | Promise<Uint8Array> } = machine;
+    const isBackground = runsInBackground(digesting.digest);
     follow(machine, ["digest"]);
+    if (isBackground && digesting.digest !== undefined) inBackground(digesting.digest);
     follow(machine.snapshots, ["appliedIndex", "pin", "restore"]);
   }
 }

@@ -6,6 +6,7 @@ import { temporaryDirectory } from "@quorate/node";
 import { allEnded, isSingle, refuse } from "@quorate/runtime";
 import { shared } from "../shared.ts";
 import type { ReplicaTestGroup, TestGroup, TestMachine } from "./api.ts";
+import { runSteps } from "./deploy.ts";
 import { Group } from "./group.ts";
 import { lastingStore } from "./lasting-store.ts";
 import { type GroupSettings, settingsOf, type TestGroupOptions } from "./options.ts";
@@ -15,7 +16,8 @@ import { StoreProcess } from "./store-process.ts";
 /**
  * Starts replicas of your own state machine for a test, on a simulated clock, with logs and a network in memory.
  * A function that makes the state machine gets a temporary folder, and the clock waits for that state machine's
- * calls. Rejects with `invalid_options` for a wrong option.
+ * calls. Rejects with `invalid_options` for a wrong option, and with `state_machine_failed` if a step of a
+ * database's schema fails. So does the `restart` that gives such a step to the last instance.
  *
  * @example
  * ```ts
@@ -116,11 +118,22 @@ async function withReplicas(
   await group.open();
   const controls = group.controls();
   const restart = controls.restart.bind(controls);
+  const checkDeploy = (instance: number): Promise<void> =>
+    runSteps(
+      group.instanceNumbers.map((each) => versions.get(each) ?? first),
+      instance,
+      at(replicas, instance),
+    );
+  await checkDeploy(0).catch(async (error: unknown) => {
+    await controls.close();
+    throw error;
+  });
   return Object.assign(controls, {
     replicas: Object.freeze([...replicas]),
     async restart(instance: number, given?: typeof options) {
       if (given !== undefined) versions.set(instance, machineIn(given));
       await restart(instance);
+      if (given !== undefined) await checkDeploy(instance);
     },
   });
 }

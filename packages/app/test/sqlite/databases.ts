@@ -6,16 +6,24 @@ import {
   type SqlWriter,
 } from "../../src/sqlite.ts";
 
-/** The template whose text is `sql`, with a value in place of each `§`. */
-function template(sql: string): TemplateStringsArray {
+const templates = new Map<string, TemplateStringsArray>();
+
+/** The template whose text is `sql`, with a value in place of each `§`. As in a program, it is always the same object. */
+export function template(sql: string): TemplateStringsArray {
   const parts = sql.split("§");
-  return Object.freeze(Object.assign(parts, { raw: [...parts] }));
+  return templates.getOrInsert(sql, Object.freeze(Object.assign(parts, { raw: [...parts] })));
 }
 
 /** A database with the steps of `schema`, whose calls run whatever SQL they are given. */
 export function anySql(...schema: string[]) {
+  return anySqlUpTo(undefined, ...schema);
+}
+
+/** The same, for a member that agrees to no format after `formatMax`. */
+export function anySqlUpTo(formatMax: number | undefined, ...schema: string[]) {
   return replicatedSqlite({
     schema,
+    formatMax,
     rehearse: false,
     commands: {
       write: (db: SqlWriter, sql: string, ...values: SqlInput[]) =>

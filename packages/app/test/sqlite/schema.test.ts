@@ -1,5 +1,8 @@
 // The schema changes through the log.
-import { expect, onTestFinished, test } from "vitest";
+import { DatabaseSync } from "node:sqlite";
+import { explain } from "@quorate/runtime";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { replicatedSqlite, type SqlWriter } from "../../src/sqlite.ts";
 import { testGroup } from "../../src/test-group/test-group.ts";
 import { anySql, notesTable } from "./databases.ts";
 
@@ -54,24 +57,108 @@ test("the rebuild of a table keeps the rows that refer to it, and foreign keys h
   );
 });
 
-test("a step that fails changes nothing, says why, and may be edited", async () => {
+test("a step that fails changes nothing, fails the deploy, is a finding, and may be edited", async () => {
   const first = `${notesTable}; CREATE TABLE tags (note REFERENCES notes)`;
-  const { db, deploy, warnings } = await open(
-    first,
-    "CREATE TABLE more (a); INSERT INTO tags VALUES (7)",
-  );
+  const { db, deploy, group, warnings } = await open(first);
   const why = "a row of tags refers to no row of notes";
+  const failing = [first, "CREATE TABLE more (a); INSERT INTO tags VALUES (7)"];
+  await expect(deploy(failing)).rejects.toThrow(`has failed, and has changed nothing: ${why}`);
   await expect(db.read("SELECT * FROM more")).rejects.toThrow(
     `step 2 of the schema has failed: ${why}`,
   );
   expect(warnings).toContainEqual(
     expect.stringContaining(`has failed, and has changed nothing: ${why}`),
   );
+  expect(explain(group.replicas[0].status())).toMatchObject([
+    { code: "step_failed", severity: "error" },
+  ]);
   await expect(db.write("INSERT INTO notes VALUES (9223372036854775807, '')")).rejects.toThrow(
     "a rowid must",
   );
   const edited = await deploy([first, "CREATE TABLE more (a)"]);
-  expect(await edited.read("SELECT * FROM more")).toEqual([]);
+  expect([await edited.read("SELECT * FROM more"), explain(group.replicas[0].status())]).toEqual([
+    [],
+    [],
+  ]);
+});
+
+test("a test group does not start with a step that fails, and its error names the statement", async () => {
+  const step =
+    "CREATE TRIGGER a AFTER DELETE ON notes BEGIN SELECT ';'; END; -- ;\n DROP TABLE\n  missing; SELECT 1";
+  await expect(open(notesTable, step)).rejects.toThrow(
+    /step 2 .* no such table: missing, in DROP TABLE missing$/,
+  );
+});
+
+test("a step that fails runs once, and once more for each member that restarts", async () => {
+  const { db, deploy, group } = await open(notesTable);
+  await db.write("INSERT INTO notes VALUES (1, 'a'), (2, 'A')");
+  // In this case of letters, it differs from the definition that SQLite stores.
+  const index = "create unique index once ON notes (lower(text))";
+  const stateMachine = anySql(notesTable, index);
+  using exec = vi.spyOn(DatabaseSync.prototype, "exec");
+  const runsOfEach = (): number => exec.mock.calls.filter(([sql]) => sql === index).length / 3;
+  async function callAll(): Promise<void> {
+    for (const _ of [1, 2]) {
+      await Promise.all(
+        group.replicas.map((replica) => stateMachine.on(replica).write("SELECT 1")),
+      );
+      await group.advance("2m");
+    }
+  }
+  await deploy([notesTable, index], [0, 1]);
+  // These members know of no failure, and propose the step too.
+  await callAll();
+  await expect(deploy([notesTable, index], [2])).rejects.toThrow("UNIQUE");
+  await callAll();
+  expect(runsOfEach()).toBe(1);
+  await group.restart(1);
+  await callAll();
+  expect(runsOfEach()).toBe(2);
+  await db.write("DELETE FROM notes WHERE id = 2");
+  await group.restart(0);
+  await callAll();
+  expect([runsOfEach(), explain(group.replicas[2].status())]).toEqual([3, []]);
+});
+
+test("a command that comes with a step is refused until that step has run, and earlier ones are not", async () => {
+  const old = {
+    add: (db: SqlWriter, text: string) => db.run`INSERT INTO coupons VALUES (${text})`.changes,
+    neverUsed: (db: SqlWriter) => db.run`DELETE FROM coupons WHERE text = 'other'`.changes,
+  };
+  const redeem = (db: SqlWriter) => db.run`INSERT OR IGNORE INTO coupons VALUES ('a')`.changes;
+  const version = (...more: string[]) =>
+    replicatedSqlite({
+      schema: ["CREATE TABLE coupons (text)", ...more],
+      commands: { ...old, redeem },
+    });
+  const first = replicatedSqlite({ schema: ["CREATE TABLE coupons (text)"], commands: old });
+  await using group = await testGroup({ stateMachine: first, onError() {} });
+  for (const text of ["a", "a"]) await first.on(group.replicas[0]).add(text);
+  async function deploy(...more: string[]) {
+    const stateMachine = version(...more);
+    for (const at of [0, 1, 2]) {
+      await group.restart(at, { stateMachine }).catch(() => {});
+      await group.advance("2s");
+    }
+    return group.replicas.map((replica) => stateMachine.on(replica));
+  }
+  const index = "CREATE UNIQUE INDEX once ON coupons (text)";
+  // Neither an edit of the step, nor a further step before the one that fails, lets the command in.
+  for (const steps of [[index], [`${index};`], ["CREATE TABLE more (a)", index]]) {
+    for (const calls of await deploy(...steps)) {
+      await expect(calls.redeem()).rejects.toMatchObject({
+        code: "unsupported_version",
+        message: expect.stringContaining("of the schema has failed: UNIQUE") as unknown,
+      });
+    }
+  }
+  expect(await first.on(group.replicas[1]).neverUsed()).toBe(0);
+  const [calls] = await deploy(
+    "CREATE TABLE more (a)",
+    `DELETE FROM coupons WHERE rowid = 2; ${index}`,
+  );
+  expect(await calls?.redeem()).toBe(0);
 });
 
 test.for([
@@ -92,10 +179,17 @@ test.for([
   "CREATE VIRTUAL TABLE more USING dbstat",
   "INSERT INTO notes VALUES (9223372036854775807, '')",
   "INSERT INTO notes VALUES (1, date('now'))",
+  "CREATE TABLE more AS SELECT rootpage FROM sqlite_schema",
+  "INSERT INTO notes SELECT rootpage, name FROM sqlite_master",
+  "CREATE TABLE more (applied); DELETE FROM more WHERE applied IN (SELECT 1 FROM more NATURAL JOIN quorate_state)",
+  "CREATE TABLE more AS SELECT 1 FROM (SELECT 3 AS pageno) NATURAL JOIN dbstat",
+  "CREATE VIRTUAL TABLE found USING fts5(a); CREATE TABLE more AS SELECT * FROM found_data",
+  "INSERT INTO notes VALUES (9223372036854775807, 1), (NULL, 2); DELETE FROM notes WHERE text = 1",
+  "CREATE VIRTUAL TABLE found USING fts5(a); INSERT INTO found (rowid) VALUES (9223372036854775807), (NULL)",
 ])("the step %s fails, and the group goes on", async (sql) => {
-  const { db, warnings } = await open(notesTable, sql);
+  const { db, deploy } = await open(notesTable);
+  await expect(deploy([notesTable, sql])).rejects.toThrow(/step 2 of the schema .* has failed/);
   expect(await db.write("INSERT INTO notes (text) VALUES ('a') RETURNING id")).toEqual([{ id: 1 }]);
-  expect(warnings).toContainEqual(expect.stringMatching(/^.*step 2 of the schema .* has failed/));
 });
 
 test.for([
@@ -126,17 +220,16 @@ test.for([
   "CREATE TABLE next (id INTEGER PRIMARY KEY); DROP TABLE notes; ALTER TABLE next RENAME TO notes",
   "CREATE TABLE next (note REFERENCES notes); INSERT INTO next VALUES (7); ALTER TABLE next RENAME TO more",
 ])("the step %s cannot leave a row without its parent", async (sql) => {
-  const { db, warnings } = await open(
-    `${notesTable}; CREATE TABLE Tags (note REFERENCES NOTES);
-     INSERT INTO notes VALUES (1, 'a'); INSERT INTO tags VALUES (1)`,
-    sql,
-  );
+  const first = `${notesTable}; CREATE TABLE Tags (note REFERENCES NOTES);
+     INSERT INTO notes VALUES (1, 'a'); INSERT INTO tags VALUES (1)`;
+  const { db, deploy } = await open(first);
+  await expect(deploy([first, sql])).rejects.toThrow("refers to no row of");
   expect(await db.read("SELECT * FROM tags JOIN notes ON note = id")).toHaveLength(1);
-  expect(warnings).toContainEqual(expect.stringContaining("refers to no row of"));
 });
 
 test("a command that catches an error learns nothing of the steps that its replica has", async () => {
-  const { db } = await open(notesTable, "DROP TABLE missing");
+  const { db, deploy } = await open(notesTable);
+  await expect(deploy([notesTable, "DROP TABLE missing"])).rejects.toThrow("has failed");
   expect(await db.writeEach("DELETE FROM more")).toEqual(["SqliteError: no such table: more"]);
   await expect(db.write("DELETE FROM more")).rejects.toThrow("step 2 of the schema has failed");
 });

@@ -88,6 +88,16 @@ test("SQL that could end the transaction, or differ between replicas, is refused
     ...["dbstat", "sqlite_schema", "sqlite_temp_schema", "sqlite_sequence", "pragma_database_list"]
       .concat("pragma_data_version", "quorate_state", "QUORATE_SESSIONS", "version")
       .flatMap((table) => [`SELECT * FROM ${table}`, `SELECT count(*) FROM ${table}`]),
+    ...[
+      "quorate_state",
+      "sqlite_schema",
+      "sqlite_temp_schema",
+      "dbstat",
+      "pragma_data_version",
+    ].map(
+      (table) =>
+        `SELECT 1 FROM (SELECT 1 AS applied, 1 AS name, 1 AS data_version) NATURAL JOIN ${table}`,
+    ),
     "UPDATE quorate_state SET applied = 0",
     "DELETE FROM quorate_sessions",
     "UPDATE sqlite_sequence SET seq = 9223372036854775807",
@@ -174,6 +184,71 @@ test("full-text search works, and a wrong command to its table stops no replica"
       "SELECT rowid, highlight(found, 0, '<', '>') AS text FROM found('fox') ORDER BY rank";
     expect(await definition.on(replica).read(search)).toEqual([{ rowid: 1, text: "a red <fox>" }]);
   }
+});
+
+test("a statement that has failed works again, as it does after a restart", async () => {
+  const { db } = await open();
+  const insert = (text: string) =>
+    db.write("INSERT INTO notes (text) VALUES (§) RETURNING id", text);
+  await insert("a");
+  await expect(insert("a")).rejects.toThrow("UNIQUE");
+  expect(await insert("b")).toEqual([{ id: 2 }]);
+  await expect(db.read("SELECT json(§) AS a", "{")).rejects.toThrow("malformed JSON");
+  expect(await db.read("SELECT json(§) AS a", "1")).toEqual([{ a: "1" }]);
+});
+
+test("a command reaches neither the index of a search, nor its settings, nor its greatest rowid", async () => {
+  const { db } = await open(
+    `CREATE VIRTUAL TABLE "my search" USING fts5(a); CREATE TABLE tuned (tuned, rank); CREATE TABLE ranks (ranks, rank);
+     CREATE TRIGGER tune AFTER INSERT ON tuned BEGIN INSERT INTO [my search] ("rank", 'my search') VALUES ('bm25(9.0)', 'rank'); END;
+     CREATE TRIGGER copy AFTER INSERT ON ranks BEGIN INSERT INTO "my search" VALUES (new.rank); END`,
+  );
+  await expect(db.write('SELECT * FROM "my search_data"')).rejects.toThrow(
+    "could differ between replicas",
+  );
+  for (const sql of [
+    "REPLACE INTO main.\"my search\" (\"my search\", RANK) VALUES ('rank', 'bm25(9.0)')",
+    "INSERT INTO tuned VALUES (1, 1)",
+  ]) {
+    await expect(db.write(sql)).rejects.toThrow("cannot change the settings");
+  }
+  await db.write("INSERT INTO ranks (ranks, rank) VALUES (1, 'fox')");
+  const random = 'INSERT INTO "my search" (rowid) VALUES (9223372036854775807), (NULL)';
+  await expect(
+    db.writeEach(random, 'DELETE FROM "my search" WHERE rowid = 9223372036854775807'),
+  ).rejects.toThrow("a rowid must");
+  expect(await db.read('SELECT rowid, a FROM "my search"')).toEqual([{ rowid: 1, a: "fox" }]);
+});
+
+test("what FTS5 has prepared for a query is of no use to a command", async () => {
+  const { db } = await open(
+    `CREATE VIEW scored AS SELECT id, text, sin(id) AS score FROM notes; INSERT INTO notes VALUES (1, 'fox');
+     CREATE VIRTUAL TABLE found USING fts5(text, score, content = scored, content_rowid = id)`,
+  );
+  const reading = "SELECT score FROM found WHERE rowid = 1";
+  const before = await db.writeEach(reading);
+  expect(await db.read(reading)).toEqual([{ score: Math.sin(1) }]);
+  expect([before, await db.writeEach(reading)]).toEqual([
+    [expect.stringContaining("SqliteError")],
+    before,
+  ]);
+});
+
+test("a template runs as it was written, or is refused", async () => {
+  const written = {
+    invalid: (db: SqlWriter) => db.get`SELECT ${1}, 'D:\\a\uploads' AS text`,
+    dropped: (db: SqlWriter) => db.get`SELECT '\d' AS text`,
+    beforeQuote: (db: SqlWriter) => db.get`SELECT replace('a', '\', '/') AS text`,
+    path: (db: SqlWriter) => db.get`SELECT 'C:\temp' AS text`,
+    escaped: (db: SqlWriter) => db.get`SELECT 'C:\\data\\\n\u00e9\`\${' AS text`,
+  };
+  const definition = replicatedSqlite({ schema: [notesTable], commands: written });
+  await using group = await testGroup({ stateMachine: definition });
+  const { escaped, ...others } = definition.on(group.replicas[0]);
+  for (const call of Object.values(others)) {
+    await expect(call()).rejects.toThrow("remove a backslash");
+  }
+  expect(await escaped()).toEqual({ text: "C:\\data\\\né`${" });
 });
 
 test("wrong uses of the handle say what to do", async () => {

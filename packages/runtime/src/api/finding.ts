@@ -82,6 +82,7 @@ export const findingCodes = [
   "voters_not_spread",
   "copies_not_spread",
   // Why calls are refused, or wait.
+  "step_failed",
   "writes_busy",
   "reads_stalled",
   "idempotency_keys_short_lived",

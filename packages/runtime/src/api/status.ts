@@ -53,6 +53,8 @@ export interface ReplicaStatus extends Status, ReplicaFigures, Observations {
   readonly forming?: FormingStatus | undefined;
   /** The format of typed state; undefined for other state machines. A store has a status of its own. */
   readonly format?: FormatStatus | undefined;
+  /** Says which step of a database's schema has failed, and why, if one has. @internal */
+  readonly failedStep?: string | undefined;
   /** The work in the background that keeps failing or hangs, if any does. @internal */
   readonly failingTasks?: readonly FailingTask[] | undefined;
   /** The files of the log that were deleted or moved, if any were. @internal */

@@ -127,8 +127,9 @@ function merged(
     for (const finding of findings) {
       if (leader !== undefined && leaderless.has(finding.code)) continue;
       if (status !== speaker && rosterCodes.has(finding.code)) continue;
-      // A finding that names no other nodes is about the node that reports it.
-      const key = `${finding.peers === undefined ? id : none} ${findingKey(finding)}`;
+      // A finding that names no other nodes is about the node that reports it, but all share one schema.
+      const isOwn = finding.peers === undefined && finding.code !== "step_failed";
+      const key = `${isOwn ? id : none} ${findingKey(finding)}`;
       const known = byKey.get(key);
       // The other voters only repeat what the leader has told them of slow members.
       const isSource = status === leader && finding.code === "member_slow";

@@ -90,6 +90,7 @@ const findings: readonly (readonly [Section, ...FindingCode[]])[] = [
     "transfer_under_way",
     "configurations_differ",
   ],
+  ["a-step-of-the-schema-has-failed", "step_failed"],
   ["a-feature-is-refused-during-an-upgrade", "versions_differ"],
 ];
 

@@ -2,14 +2,23 @@ import type { Finding } from "../api/finding.ts";
 import type { ReplicaStatus } from "../api/status.ts";
 import { span } from "./words.ts";
 
-/** What is wrong with a state machine that makes progress, but too slowly. */
+/** What is wrong with a state machine that still runs: it is too slow, or a step of its schema has failed. */
 export function explainStateMachine({
   id,
   strain,
   electionTimeoutMs,
+  failedStep,
 }: ReplicaStatus): readonly Finding[] {
   const { applyBlockedMs = 0, applyOverloadedMs = 0, applyStalledMs } = strain;
   const findings: Finding[] = [];
+  if (failedStep !== undefined) {
+    findings.push({
+      code: "step_failed",
+      severity: "error",
+      message: `The deploy is not complete, and its new commands are refused, since ${failedStep}.`,
+      remedy: "Edit the step and deploy again, or correct the data and then restart a member.",
+    });
+  }
   if (applyBlockedMs >= electionTimeoutMs) {
     findings.push({
       code: "apply_blocks",

@@ -31,6 +31,7 @@ export function replicaStatusOf(status: Status, components: Components): Replica
     diskLacks: disk.guard.lack,
     memory: memory.use,
     format: gate?.format,
+    failedStep: gate?.failedStep,
     isWitness: options.isWitness,
     witnesses: components.members.witnesses(),
     refusesFounding: components.members.refusesFounding || undefined,

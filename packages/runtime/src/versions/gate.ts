@@ -30,6 +30,9 @@ type UsedComponents = ComponentsWith<"peers" | "calls" | "members">;
  * - The member has just connected, and not answered. A command that is unused, or that the member is reported
  *   to lack, waits up to 2 s, and is then treated as if the member were down.
  * - The member is down, and is reported to lack the command, which is then refused.
+ *
+ * The leader also refuses a command that came with a step of the schema until that step has run, and lets a step
+ * wait for a switch of the format that is about to happen.
  */
 export class CommandGate {
   readonly #registry: CommandRegistry;
@@ -68,6 +71,12 @@ export class CommandGate {
     return this.#upgrader.status;
   }
 
+  /** See `ReplicaStatus.failedStep`. */
+  get failedStep(): string | undefined {
+    const step = this.#registry.pendingStep;
+    return step?.hasFailed === true ? step.text : undefined;
+  }
+
   /** Whether it waits for ticks: to ask a peer again, or to propose once more. */
   get isBusy(): boolean {
     return this.#versions.isAsking || this.#reporter.isWaiting || this.#upgrader.isWaiting;
@@ -75,16 +84,21 @@ export class CommandGate {
 
   /** Why `command` must not be handed over, or that it is too early to say; undefined if it may. */
   check(command: Uint8Array): RaftError | "wait" | undefined {
+    const isLeader = this.#components.node.role === "leader";
     // A new leader may have reports in its log that it has yet to apply.
-    if (this.#components.node.role === "leader" && !this.#isCurrent) return "wait";
+    if (isLeader && !this.#isCurrent) return "wait";
     if (this.#upgrader.holdsBack(command)) return "wait";
-    if (this.#isOpen) return undefined;
+    // A follower may not have applied a step yet that has run.
+    const step = isLeader ? this.#registry.pendingStep : undefined;
+    if (this.#isOpen && step === undefined) return undefined;
     const name = this.#nameOf(command);
     if (name === undefined) return undefined;
     const members = this.#components.members.withState();
     const verdicts = members.map((id) => this.#verdict(id, name));
-    if (verdicts.every((verdict) => verdict === "has")) return undefined;
-    return verdicts.includes("wait") || !this.#isCurrent ? "wait" : this.#refusal(name);
+    if (verdicts.some((verdict) => verdict !== "has")) {
+      return verdicts.includes("wait") || !this.#isCurrent ? "wait" : this.#refusal(name);
+    }
+    return name === step?.name && this.#upgrader.isExpected ? "wait" : step?.refusalOf(name);
   }
 
   /** The refusal of `command`, if this replica itself lacks it. */

@@ -11,6 +11,17 @@ export interface CommandReport {
 /** New reports by member; undefined for one that has left the group. */
 export type CommandReports = ReadonlyMap<NodeId, CommandReport | undefined>;
 
+/** The first step of a database's schema that this version of the program has, and that the group has not run. */
+export interface PendingStep {
+  /** Its name in the log. */
+  readonly name: string;
+  /** Says which step it is, and why it has not run. */
+  readonly text: string;
+  readonly hasFailed: boolean;
+  /** The refusal of `command`, if that was deployed with a step that has not run. */
+  refusalOf(command: string): RaftError | undefined;
+}
+
 /**
  * What a state machine whose commands have names knows about them, and about their formats. It decides what
  * gets into the log, and never what an entry does. See docs/internals/membership.md.
@@ -24,6 +35,7 @@ export interface CommandRegistry extends Abilities {
   readonly reports: ReadonlyMap<NodeId, CommandReport>;
   /** The last entry of each command that the group has used. */
   readonly uses: ReadonlyMap<string, LogIndex>;
+  readonly pendingStep?: PendingStep | undefined;
   /** Tells the user what cannot be rolled back. Undefined in a simulation. */
   warn: ((warning: RaftError) => void) | undefined;
   /** The last entry that the group took over from another, if any. The replica sets this function. */

@@ -2,7 +2,7 @@ import { joinChunks, RaftError } from "@quorate/core";
 import { decodeData } from "../values/decoder.ts";
 import { encodeData } from "../values/encoder.ts";
 import { itemsOf } from "../values/plain.ts";
-import { checkHead, headOf } from "./head.ts";
+import { checkHead, headBytes, headOf } from "./head.ts";
 
 /** The decoded contents of a log entry of typed state. */
 export interface TypedCommand {
@@ -16,17 +16,20 @@ export interface TypedCommand {
   readonly fields: ReadonlyMap<unknown, unknown> | undefined;
 }
 
-const head = headOf(1);
+const firstHead = headOf(1);
 
-/** Encodes a command in format 1. Throws if an argument is not plain data. */
-export function encodeTypedCommand({ name, args, fields }: TypedCommand): Uint8Array {
+/** Encodes a command in format 1, or with the `head` of another. Throws if an argument is not plain data. */
+export function encodeTypedCommand(
+  { name, args, fields }: TypedCommand,
+  head: Uint8Array = firstHead,
+): Uint8Array {
   return joinChunks([head, encodeData([fields, name, ...args])]);
 }
 
-/** Decodes a command of typed state in format 1. Throws `malformed` or `unsupported_version`. */
-export function decodeTypedCommand(bytes: Uint8Array): TypedCommand {
-  checkHead("command", bytes, 1);
-  const data = decodeData(bytes, head.length);
+/** Decodes a command of typed state in a format up to `newest`. Throws `malformed` or `unsupported_version`. */
+export function decodeTypedCommand(bytes: Uint8Array, newest: number = 1): TypedCommand {
+  checkHead("command", bytes, newest);
+  const data = decodeData(bytes, headBytes);
   if (Array.isArray(data)) {
     const items = itemsOf(data);
     const [fields, name, args] = [items[0], items[1], items.slice(2)];

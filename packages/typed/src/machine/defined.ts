@@ -5,6 +5,7 @@ import type { Definition, Platform, StateFunction } from "./definition.ts";
 import type { Formats, TypedFormat } from "./format.ts";
 import { TypedRegistry } from "./registry.ts";
 import { encodeThrown } from "./result.ts";
+import type { StepFailure } from "./step-records.ts";
 
 /** A `StateChange` without the types of the commands. */
 export type UntypedChange =
@@ -49,6 +50,16 @@ export interface NewFieldsQuery {
   readonly isForSecret?: boolean;
   /** Asks instead how many of the definition's `steps` have run. */
   readonly isForSteps?: boolean;
+  /** Asks for a `StepsAnswer` in place of that number. Quorate 0.11.0 still answers with the number. */
+  readonly isForFailure?: boolean;
+}
+
+/** How far a group has come with the steps of its schema. */
+export interface StepsAnswer {
+  readonly doneCount: number;
+  readonly failure?: StepFailure | undefined;
+  /** Whether that step is to be tried again, since the replica has started after the failure. */
+  readonly isRetryDue?: boolean;
 }
 
 /** A query that may come from another host. It is answered with `[answer]`, or `[undefined, thrown]`. */
@@ -66,15 +77,16 @@ export abstract class DefinedMachine {
   protected readonly definition: Definition;
   protected readonly platform: Platform;
   protected readonly formats: Formats;
+  /** The entry of the step that had last failed when this replica started. */
+  protected failureAtStart: LogIndex | undefined;
 
   constructor(definition: Definition, platform: Platform, formats: Formats) {
-    const names = [...definition.commands.keys(), ...definition.steps.map(({ name }) => name)];
-    const { formatMax } = definition;
-    this.registry = new TypedRegistry(names, {
-      known: formats,
-      formatMax,
-      used: () => this.usedFormat(),
-    });
+    const { commands, steps, formatMax } = definition;
+    this.registry = new TypedRegistry(
+      commands.keys(),
+      { known: formats, formatMax, used: () => this.usedFormat() },
+      steps.map(({ name }) => name),
+    );
     this.definition = definition;
     this.platform = platform;
     this.formats = formats;
@@ -181,12 +193,22 @@ export abstract class DefinedMachine {
     );
   }
 
-  #describe({ onFormat, isForFormat, isForSecret, isForSteps }: NewFieldsQuery): unknown {
+  #describe({
+    onFormat,
+    isForFormat,
+    isForSecret,
+    isForSteps,
+    isForFailure,
+  }: NewFieldsQuery): unknown {
     const { registry } = this;
     if (isForSecret === true) return registry.secret;
     if (isForFormat === true) return registry.format;
     if (isForSteps === true) {
-      return this.definition.steps.filter(({ name }) => registry.migrations.has(name)).length;
+      const { doneCount, failure } = registry.steps;
+      const isRetryDue = failure?.index === this.failureAtStart;
+      return isForFailure === true
+        ? ({ doneCount, failure, isRetryDue } satisfies StepsAnswer)
+        : doneCount;
     }
     onFormat?.(() => registry.format);
     return this.newFields();

@@ -145,7 +145,7 @@ export type StateFunction = (state: object, args: readonly unknown[]) => unknown
 /** A change of a database's schema, which enters the log like a call of a migration. */
 export interface Step {
   readonly name: string;
-  readonly args: readonly unknown[];
+  readonly sql: string;
 }
 
 /** Options that were checked. */

@@ -1,7 +1,7 @@
 // To add a format, extend `ownFormats` under the rules in docs/internals/membership.md. A group switches as a
 // store does, with these differences:
 //
-// - Every member must be connected, and agree. There are no exceptions, since no call needs a newer format.
+// - A group counts as new until it has run a command or a step.
 // - The switch is the first entry in the new format, and does nothing else. The leader checks the members
 //   again when it appends that entry.
 // - A result has the format of its command, so a command that is repeated across the switch keeps both.
@@ -10,7 +10,7 @@ import { RaftError } from "@quorate/core";
 import { DataDecoder } from "../values/decoder.ts";
 import { DataEncoder } from "../values/encoder.ts";
 import { decodeTypedCommand, encodeTypedCommand, type TypedCommand } from "./command.ts";
-import { checkHead } from "./head.ts";
+import { checkHead, headOf } from "./head.ts";
 import { decodeTypedResult, encodeReturned, encodeThrown } from "./result.ts";
 
 /** Encodes a state as it was when the encoder was created. */
@@ -22,8 +22,8 @@ export type StateEncoder = Pick<DataEncoder, "take" | "preserve" | "memoryBytes"
  */
 export interface TypedFormat {
   readonly number: number;
-  readonly encodeCommand: typeof encodeTypedCommand;
-  readonly decodeCommand: typeof decodeTypedCommand;
+  readonly encodeCommand: (command: TypedCommand) => Uint8Array;
+  readonly decodeCommand: (bytes: Uint8Array) => TypedCommand;
   readonly encodeReturned: typeof encodeReturned;
   readonly encodeThrown: typeof encodeThrown;
   readonly decodeResult: typeof decodeTypedResult;
@@ -43,6 +43,8 @@ export const firstFormat: TypedFormat = {
   newEncoder: (state) => new DataEncoder(state),
   newDecoder: () => new DataDecoder(),
 };
+
+const secondHead = headOf(2);
 
 /** The formats that a version of Quorate understands. */
 export class Formats {
@@ -79,3 +81,13 @@ export class Formats {
  * The formats that this version of Quorate knows. A format never changes, and is never taken out.
  */
 export const ownFormats: Formats = new Formats([]);
+
+/** The formats of state in SQLite. The second has the encoding of the first, but other rules for SQL. */
+export const sqliteFormats: Formats = new Formats([
+  {
+    ...firstFormat,
+    number: 2,
+    encodeCommand: (command) => encodeTypedCommand(command, secondHead),
+    decodeCommand: (bytes) => decodeTypedCommand(bytes, 2),
+  },
+]);

@@ -1,9 +1,10 @@
-import { isSafe, type LogIndex, type NodeId, RaftError } from "@quorate/core";
-import type { CommandRegistry, CommandReport, CommandReports } from "@quorate/runtime";
+import { isSafe, type LogIndex, type NodeId, none, RaftError } from "@quorate/core";
+import type { CommandRegistry, CommandReport, CommandReports, PendingStep } from "@quorate/runtime";
 import { itemsOf } from "../values/plain.ts";
 import { encodeTypedCommand, type TypedCommand } from "./command.ts";
 import { type Formats, ownFormats } from "./format.ts";
 import { formatOf } from "./head.ts";
+import { StepRecords } from "./step-records.ts";
 
 /** What a registry knows about formats. */
 export interface RegistryFormats {
@@ -23,6 +24,7 @@ export class TypedRegistry implements CommandRegistry {
   reports: ReadonlyMap<NodeId, CommandReport> = new Map();
   readonly uses: Map<string, LogIndex> = new Map();
   readonly migrations: Set<string> = new Set();
+  readonly steps: StepRecords;
   restoredIndex: CommandRegistry["restoredIndex"];
   readonly formatNewest: number;
   readonly formatMax: number;
@@ -34,8 +36,10 @@ export class TypedRegistry implements CommandRegistry {
   constructor(
     names: Iterable<string>,
     formats: RegistryFormats = { known: ownFormats, formatMax: 1, used: () => 1 },
+    steps: readonly string[] = [],
   ) {
-    this.names = new Set(names);
+    this.names = new Set([...names, ...steps]);
+    this.steps = new StepRecords(steps, this.migrations, this.uses);
     this.formatNewest = formats.known.newest;
     this.formatMax = Math.min(formats.formatMax, this.formatNewest);
     this.#formats = formats;
@@ -43,6 +47,10 @@ export class TypedRegistry implements CommandRegistry {
 
   get format(): number {
     return this.#formats.used();
+  }
+
+  get pendingStep(): PendingStep | undefined {
+    return this.steps.pending;
   }
 
   /**
@@ -89,16 +97,29 @@ export class TypedRegistry implements CommandRegistry {
       const [names, reportIndex] = itemsOf(report);
       if (report === undefined) reports.delete(id);
       else if (names instanceof Set && isCount(reportIndex)) {
-        reports.set(id, { names: new Set([...names].filter(isName)), index: reportIndex });
+        const reported = new Set([...names].filter(isName));
+        // When another member corrects a report, it lists only what the old and the new version have in common.
+        if (reportIndex !== none || !reports.has(id)) this.steps.noteVersion(reported);
+        reports.set(id, { names: reported, index: reportIndex });
       }
     }
     this.reports = reports;
   }
 
+  /** The step `name` has run at `index`. */
+  onStepDone(name: string, index: LogIndex): void {
+    this.uses.set(name, index);
+    this.migrations.add(name);
+    this.steps.failure = undefined;
+    for (const { names } of this.reports.values()) this.steps.noteVersion(names);
+  }
+
   /** All of it as it is now, as plain data. */
   save(): unknown {
     const saved = [dataOf(this.reports), new Map(this.uses), new Set(this.migrations)];
-    return [...saved, ...(this.#secret ?? [])];
+    const steps = this.steps.save();
+    if (steps === undefined) return [...saved, ...(this.#secret ?? [])];
+    return [...saved, this.#secret?.[0], this.#secret?.[1], steps];
   }
 
   /** What `save` gives, without all that belongs to one log. */
@@ -108,7 +129,7 @@ export class TypedRegistry implements CommandRegistry {
 
   /** Replaces all with what `save` gave, or with nothing if `data` is undefined. */
   restore(data: unknown): void {
-    const [reports, uses, migrations, secret, secretIndex] = itemsOf(data);
+    const [reports, uses, migrations, secret, secretIndex, steps] = itemsOf(data);
     this.reports = new Map();
     this.#secret = undefined;
     this.add(reports, secret, secretIndex);
@@ -120,6 +141,10 @@ export class TypedRegistry implements CommandRegistry {
     for (const name of migrations instanceof Set ? migrations : []) {
       if (isName(name)) this.migrations.add(name);
     }
+    this.steps.restore(
+      steps,
+      Array.from(this.reports.values(), ({ names }) => names),
+    );
   }
 
   #decoded(bytes: Uint8Array): TypedCommand | undefined {
