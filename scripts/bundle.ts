@@ -9,7 +9,7 @@
 //   what it does not call. Only the CommonJS form loads code late.
 // - The modules are not minified, so stack traces are readable without source maps. The programs that are
 //   embedded as texts are minified, since a process keeps them on its heap, and a browser downloads the
-//   dashboard. Those are the dashboard, with its own simulator, and the threads for passwords and the store.
+//   dashboard. Those are the dashboard, with its own simulator, and the threads for passwords, SQLite and the store.
 // - The client for S3 is loaded only for `s3://`, in a way that no bundler follows.
 import { fileURLToPath } from "node:url";
 import { updateBundle } from "./bundle/update.ts";

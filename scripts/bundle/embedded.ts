@@ -26,7 +26,12 @@ export interface Embedded {
 
 /** Builds all that is embedded. */
 export function builtTexts(): Promise<readonly Embedded[]> {
-  return Promise.all([packedPage(), passwordProgram(), storeProgram()]);
+  return Promise.all([
+    packedPage(),
+    threadProgram("password", "packages/node/src/logins/password-program.ts"),
+    threadProgram("sqlite", "packages/app/src/sqlite/thread-program.ts"),
+    storeProgram(),
+  ]);
 }
 
 /** Puts the texts in the place of their modules. */
@@ -119,14 +124,15 @@ async function packedPage(): Promise<Embedded> {
   };
 }
 
-async function passwordProgram(): Promise<Embedded> {
+/** The program of a small thread, for the module at `path`. */
+async function threadProgram(kind: "password" | "sqlite", path: string): Promise<Embedded> {
   const { files, libraries } = await program({
-    input: workers.password,
+    input: workers[kind],
     output: { format: "cjs" },
   });
   return {
-    path: "packages/node/src/logins/password-program.ts",
-    name: "passwordProgram",
+    path,
+    name: `${kind}Program`,
     text: Object.values(files).join(""),
     libraries,
   };

@@ -39,8 +39,9 @@ export const programs: Readonly<Record<string, string>> = {
 };
 
 /** Programs that the bundle holds as text. */
-export const workers: Readonly<Record<"password" | "store" | "dashboard", string>> = {
+export const workers: Readonly<Record<"password" | "sqlite" | "store" | "dashboard", string>> = {
   password: "packages/node/src/logins/password-worker.js",
+  sqlite: "packages/app/src/sqlite/thread-main.ts",
   store: "packages/app/src/thread/main.ts",
   dashboard: "packages/dashboard/src/worker.ts",
 };

@@ -4,6 +4,7 @@ import { type Finding, isShipped, lineAt, parse, type SourceText, walk } from ".
 /** The files whose quotation marks belong to a format: JSON, SQL, metrics, shells, entity tags and traces. */
 const formats: ReadonlySet<string> = new Set([
   "packages/app/src/sqlite/contents.ts",
+  "packages/app/src/sqlite/scan.ts",
   "packages/core/src/describe.ts",
   "packages/etcd/src/gateway/json.ts",
   "packages/etcd/src/gateway/metrics.ts",

@@ -30,6 +30,7 @@ export { type ClaimedDirectory, claimDirectory } from "./disk/claim.ts";
 export { leaveAtExit } from "./thread/exit.ts";
 export { leaveThreadPool } from "./thread/file-threads.ts";
 export { linkToParent } from "./thread/inside.ts";
+export { startWorker, threadSettings } from "./thread/settings.ts";
 export { LinkedThread } from "./thread/linked-thread.ts";
 export { givenIn, type OptionNames, warnOfUnusedOptions } from "./forming/unused-options.ts";
 export {
@@ -128,6 +129,7 @@ export {
   temporaryDirectory,
 } from "./system/machine.ts";
 export { shellWord } from "./system/shell-word.ts";
+export { storageError } from "./system/storage-error.ts";
 export { systemCode } from "./system/system-code.ts";
 export { unlessRefused } from "./system/unless-refused.ts";
 export { machineUptime } from "./system/uptime.ts";

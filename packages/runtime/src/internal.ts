@@ -173,6 +173,7 @@ export { TicketQueue } from "./queues/ticket-queue.ts";
 export type { SharedPath } from "./queues/in-flight.ts";
 export { overloadError, Refusals } from "./time/refusals.ts";
 export { type AlertOptions, type AlertRule, Alerts, whenChanged } from "./time/alerts.ts";
+export { countedCacheBytes } from "./admission/memory-guard.ts";
 export { allEnded } from "./time/all-ended.ts";
 export type { TermOption } from "./api/replica.ts";
 export { LeaderWork } from "./leadership/leader-work.ts";

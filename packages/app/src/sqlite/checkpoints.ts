@@ -1,64 +1,167 @@
-// A checkpoint copies pages from the `-wal` file into the database, and syncs both. That would block the event
-// loop, so all databases of a process have their checkpoints made by one thread.
-import { pathToFileURL } from "node:url";
-import { Worker } from "node:worker_threads";
+import { ignoreError } from "@quorate/core";
+import { UnfakedClock } from "@quorate/node";
+import { allEnded, Scope } from "@quorate/runtime";
+import type { Connection } from "./connection.ts";
+import { isHarmless } from "./faults.ts";
+import { numberOf } from "./sizes.ts";
+import { threads } from "./threads.ts";
 
-/** How long the thread is kept without work, in milliseconds. */
-const idleMs = 10_000;
+/**
+ * A checkpoint begins when the `-wal` file has `due` pages, and commands wait for one of `few` at most. If no thread
+ * has made one by `overdue` pages, the event loop does. Free pages are returned in steps of `freed`.
+ */
+const pageCounts = { due: 4000, few: 500, overdue: 40_000, freed: 256 };
+/** How many checkpoints run beside the commands, before one for which they wait. */
+const passCountMax = 3;
+/** How long commands wait for a thread, in milliseconds. It may be busy with other databases. */
+const holdMsMax = 500;
+/** The pause before free pages are returned, and before a checkpoint is repeated, in milliseconds. */
+const pauseMs = 1000;
 
-/** It answers each URL in turn. A full disk is no fault, since the pages stay in the `-wal` file. */
-const program = `
-  const { parentPort } = process.getBuiltinModule("node:worker_threads");
-  const { DatabaseSync } = process.getBuiltinModule("node:sqlite");
-  parentPort.on("message", (url) => {
-    let database, failure = "";
-    try {
-      database = new DatabaseSync(new URL(url), { timeout: 1000 });
-      database.exec("PRAGMA checkpoint_fullfsync = ON; PRAGMA wal_checkpoint(PASSIVE)");
-    } catch (error) {
-      if (![5, 13].includes(error.errcode & 255)) failure = error.message;
+const clock = new UnfakedClock();
+
+/** Keeps one database file and its `-wal` file small, by checkpoints and by returning free pages to the system. */
+export class Checkpoints {
+  /** Is pending while commands must wait. */
+  hold: Promise<unknown> | undefined;
+  /** Ends when the file is closed. */
+  readonly scope: Scope = new Scope(clock);
+  commitCount = 0;
+  readonly #connection: Connection;
+  readonly #path: string;
+  readonly #fail: (cause: unknown) => void;
+  /** How many scans and pinned states read the database. No checkpoint can pass them. */
+  #readerCount = 0;
+  #running: Promise<void> | undefined;
+  #tidying: Promise<void> | undefined;
+  #isTidyingDue = false;
+  /** How many pages were returned since the file last shrank. */
+  #freedCount = 0;
+
+  /** `fail` gets an error after which writes may be lost. */
+  constructor(connection: Connection, path: string, fail: (cause: unknown) => void) {
+    this.#connection = connection;
+    this.#path = path;
+    this.#fail = (cause) => (isHarmless(cause) ? ignoreError(cause) : fail(cause));
+    this.#tidySoon();
+  }
+
+  onCommit(): void {
+    this.#tidySoon();
+    // To ask SQLite takes as long as a small commit.
+    if (this.commitCount++ % 4 === 0 && this.#isDue()) void this.#begin();
+  }
+
+  /** Makes commands wait until `step` has ended, or for `holdMsMax`. */
+  async holdFor(step: Promise<unknown>): Promise<void> {
+    const hold = Promise.all([this.hold, this.scope.within(holdMsMax, allEnded([step]))]);
+    await (this.hold = hold);
+    if (this.hold === hold) this.hold = undefined;
+  }
+
+  /** Notes a read transaction, until the returned function is called. */
+  addReader(): () => void {
+    this.#readerCount += 1;
+    return () => {
+      this.#readerCount -= 1;
+      this.#tidySoon();
+    };
+  }
+
+  /** How many pages the `-wal` file has, and how many of them the database lacks. */
+  pages(): { readonly log: number; readonly left: number } {
+    const { log, checkpointed } = this.#connection.own("PRAGMA wal_checkpoint(NOOP)").get() ?? {};
+    return { log: Number(log), left: Number(log) - Number(checkpointed) };
+  }
+
+  /** Ends all work, and leaves little to the checkpoint that SQLite makes when it closes the file. */
+  async finish(): Promise<void> {
+    this.scope.stop();
+    await this.#running;
+    if (this.pages().left > pageCounts.few) await this.#pass();
+  }
+
+  #isDue(): boolean {
+    return this.#isFree() && this.#running === undefined && this.pages().log >= pageCounts.due;
+  }
+
+  #isFree(): boolean {
+    return this.scope.isRunning && this.#readerCount === 0;
+  }
+
+  #begin(): Promise<void> {
+    return (this.#running ??= this.#checkpoint()
+      .catch(async (error: unknown) => {
+        this.#fail(error);
+        await this.scope.sleep(pauseMs, { keepAlive: false });
+        this.#tidySoon();
+        if (this.#isFree() && this.pages().left > pageCounts.overdue) this.#checkpointHere();
+      })
+      .catch(this.#fail)
+      .finally(() => (this.#running = undefined)));
+  }
+
+  /**
+   * SQLite begins the `-wal` file anew only after a checkpoint has reached its end, which a steady load prevents.
+   * So each pass takes what was written during the one before, and commands wait for the last.
+   */
+  async #checkpoint(): Promise<void> {
+    for (let count = 0; count < passCountMax && this.pages().left > pageCounts.few; count++) {
+      await this.#pass();
     }
-    database?.close();
-    parentPort.postMessage(failure);
-  });`;
+    if (!this.#isFree() || this.pages().left === 0) return;
+    const last = this.#pass();
+    await this.holdFor(last);
+    await last;
+  }
 
-interface Thread {
-  readonly worker: Worker;
-  /** For each request, the function that takes its failure, which is empty if there was none. */
-  readonly waiting: ((failure: string) => void)[];
-  idleTimer: NodeJS.Timeout | undefined;
-}
+  #pass(): Promise<unknown> {
+    return threads.checkpoints.run({ kind: "checkpoint", path: this.#path });
+  }
 
-let thread: Thread | undefined;
+  /** Empties the `-wal` file, unless somebody reads it. This needs neither a thread nor a descriptor. */
+  #checkpointHere(): void {
+    const { database } = this.#connection;
+    const timeoutMs = numberOf(database, "busy_timeout");
+    try {
+      database.exec("PRAGMA busy_timeout = 0; PRAGMA wal_checkpoint(TRUNCATE)");
+    } finally {
+      database.exec(`PRAGMA busy_timeout = ${timeoutMs}`);
+    }
+  }
 
-/** Makes a checkpoint of the database at `path`, as far as its readers allow. Rejects if SQLite or the thread fails. */
-export async function checkpoint(path: string): Promise<void> {
-  const { worker, waiting, idleTimer } = (thread ??= startThread());
-  clearTimeout(idleTimer);
-  worker.ref();
-  // Without the mode, a file that was deleted would be created again.
-  // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread has no origin
-  worker.postMessage(`${pathToFileURL(path).href}?mode=rw`);
-  const failure = await new Promise<string>((resolve) => void waiting.push(resolve));
-  if (failure !== "") throw new Error(`a checkpoint has failed: ${failure}`);
-}
+  #tidySoon(): void {
+    this.#isTidyingDue = true;
+    this.#tidying ??= this.#tidyWhileDue();
+  }
 
-function startThread(): Thread {
-  const worker = new Worker(program, { eval: true, execArgv: [] });
-  const own: Thread = { worker, waiting: [], idleTimer: undefined };
-  const end = (reason: string): void => {
-    if (thread === own) thread = undefined;
-    for (const answer of own.waiting.splice(0)) answer(reason);
-    void worker.terminate();
-  };
-  worker.on("error", (error) => end(String(error)));
-  worker.on("message", (failure: unknown) => {
-    // Under `node --watch`, the thread also sends an object for each module that it loads.
-    if (typeof failure !== "string") return;
-    own.waiting.shift()?.(failure);
-    if (own.waiting.length > 0) return;
-    worker.unref();
-    own.idleTimer = setTimeout(end, idleMs, "its thread has ended").unref();
-  });
-  return own;
+  async #tidyWhileDue(): Promise<void> {
+    do {
+      await this.scope.sleep(pauseMs, { keepAlive: false });
+      this.#isTidyingDue = false;
+      await this.#tidy().catch(this.#fail);
+    } while (this.#isTidyingDue && this.scope.isRunning);
+    this.#tidying = undefined;
+  }
+
+  /** Returns free pages in short steps, and makes a checkpoint that no later commit may come to begin. */
+  async #tidy(): Promise<void> {
+    const { database } = this.#connection;
+    for (;;) {
+      await (this.#isDue() ? this.#begin() : this.#running);
+      if (!this.#isFree()) return;
+      // A file of an earlier release, or an imported one, may be unable to shrink.
+      const count =
+        numberOf(database, "auto_vacuum") === 2 ? numberOf(database, "freelist_count") : 0;
+      if (count === 0) break;
+      database.exec(`PRAGMA incremental_vacuum(${pageCounts.freed})`);
+      this.#freedCount += Math.min(count, pageCounts.freed);
+      await this.scope.sleep(1, { keepAlive: false });
+    }
+    // The file shrinks only at a checkpoint.
+    if (this.#freedCount < pageCounts.freed) return;
+    this.#freedCount = 0;
+    await this.#begin();
+    if (this.#isFree() && this.pages().left === 0) this.#checkpointHere();
+  }
 }

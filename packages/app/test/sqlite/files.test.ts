@@ -290,3 +290,13 @@ longTest.for([
     expect(await countOnce()).toBe(2 * count);
   },
 );
+
+// With `auto_vacuum`, SQLite then moves another table, and must be able to read and write its `rootpage`.
+test("a step that drops a table leaves a sound file", async () => {
+  const { start } = await groupOf(1);
+  const stateMachine = anySql("CREATE TABLE early (a UNIQUE)", notesTable, "DROP TABLE early");
+  const first = await start(1, { stateMachine });
+  await first.db.write(insert, "a");
+  await first.replica.close();
+  expect(await (await start(1, { stateMachine })).db.read(counting)).toEqual([{ count: 1 }]);
+});

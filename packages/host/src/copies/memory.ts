@@ -1,4 +1,5 @@
 import { assert } from "@quorate/core";
+import { countedCacheBytes } from "@quorate/runtime";
 import type { GroupLimits } from "../api/host.ts";
 
 const kibi = 1024;
@@ -20,7 +21,7 @@ const growthBytesMin = 64 * kibi;
 
 /** What one copy tells of its memory. */
 export interface MemoryShare {
-  readonly onUse: (stateBytes: number, logBytes: number) => void;
+  readonly onUse: (stateBytes: number, logBytes: number, cacheBytes?: number) => void;
   end(): void;
 }
 
@@ -29,6 +30,8 @@ export class SharedMemory {
   readonly #bytesMax: number;
   #stateBytes = 0;
   #logBytes = 0;
+  /** The part of the states that is in caches. */
+  #cacheBytes = 0;
   #count = 0;
 
   constructor(bytesMax: number) {
@@ -36,17 +39,20 @@ export class SharedMemory {
   }
 
   get isFull(): boolean {
-    return this.#stateBytes + this.#logBytes > this.#bytesMax;
+    const excess = this.#cacheBytes - countedCacheBytes(this.#cacheBytes, this.#bytesMax);
+    return this.#stateBytes - excess + this.#logBytes > this.#bytesMax;
   }
 
   /** Counts one more copy. `compact` is called when it has more than its part of logs that take too much. */
   share(compact: () => void): MemoryShare {
     const budget = Math.min(logBytesMax, this.#bytesMax * logShare);
-    let [state, log, compacted, hasEnded] = [0, 0, 0, false];
-    const onUse = (stateBytes: number, logBytes: number): void => {
+    let [state, log, cache, compacted, hasEnded] = [0, 0, 0, 0, false];
+    const onUse = (stateBytes: number, logBytes: number, cacheBytes = 0): void => {
       if (hasEnded) return;
       this.#stateBytes += stateBytes - state;
       this.#logBytes += logBytes - log;
+      this.#cacheBytes += cacheBytes - cache;
+      cache = cacheBytes;
       [state, log, compacted] = [stateBytes, logBytes, Math.min(compacted, logBytes)];
       if (this.#logBytes <= budget) return;
       // A snapshot of a large state is not worth a few entries.

@@ -136,9 +136,12 @@ export class MemoryGuard {
   /** Notes how much is in memory. Call this when entries were applied. */
   measure(): void {
     this.#logBytes = this.#logBytesAfter(none);
-    this.#stateBytes = this.#sizeOfState();
+    const { stateMachine, memoryBytesMax, onMemoryUse } = this.#components.options;
+    const cacheBytes = stateMachine.cacheBytes?.() ?? 0;
+    const countedBytes = countedCacheBytes(cacheBytes, memoryBytesMax);
+    this.#stateBytes = this.#sizeOfState() - cacheBytes + countedBytes;
     this.#measureReserve();
-    this.#components.options.onMemoryUse?.(this.#stateBytes, this.#logBytes);
+    onMemoryUse?.(this.#stateBytes, this.#logBytes, countedBytes);
   }
 
   /**
@@ -280,6 +283,11 @@ export class MemoryGuard {
     );
     return (newest?.contentBytes ?? 0) + laterBytes;
   }
+}
+
+/** How much of `cacheBytes` counts towards the limit `bytesMax`. No command frees a cache, so it may not fill that. */
+export function countedCacheBytes(cacheBytes: number, bytesMax: number): number {
+  return Math.min(cacheBytes, Math.floor(bytesMax / 2));
 }
 
 function memoryError(reason: string): RaftError {

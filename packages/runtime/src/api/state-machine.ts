@@ -76,6 +76,13 @@ export interface StateMachine<Query, Answer> {
    */
   memoryBytes?(): number;
   /**
+   * The part of `memoryBytes` that no command can free, such as the cache of a database. It counts for at most
+   * half of `memoryBytesMax`, so that it never keeps commands out for good.
+   *
+   * @internal
+   */
+  cacheBytes?(): number;
+  /**
    * Whether applying `command` takes no additional memory. Such a command is accepted even when no
    * memory is left, so that the state can become smaller again. Do not change or keep the bytes of
    * the command.

@@ -43,7 +43,9 @@ export interface MemoryOptions {
    * @default nothing is called
    * @internal
    */
-  readonly onMemoryUse?: ((stateBytes: number, logBytes: number) => void) | undefined;
+  readonly onMemoryUse?:
+    | ((stateBytes: number, logBytes: number, cacheBytes: number) => void)
+    | undefined;
 
   /**
    * How much memory the applied entries of the log may take, in bytes, at least 0. Older ones are read from

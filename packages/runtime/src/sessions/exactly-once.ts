@@ -84,6 +84,8 @@ export class ExactlyOnce<Query, Answer> implements StateMachine<Query, Answer> {
   digest?: () => Uint8Array | Promise<Uint8Array>;
   /** Present if the inner machine has `memoryBytes`. */
   memoryBytes?: () => number;
+  /** @internal */
+  cacheBytes?: () => number;
   frees?: (command: Uint8Array) => boolean;
   /** False if the inner machine keeps no commands, since the sessions keep only copies and checksums. */
   declare readonly keepsCommands?: boolean;
@@ -104,6 +106,7 @@ export class ExactlyOnce<Query, Answer> implements StateMachine<Query, Answer> {
     if (inner.memoryBytes !== undefined) {
       this.memoryBytes = () => (inner.memoryBytes?.() ?? 0) + keeper.bytes;
     }
+    if (inner.cacheBytes !== undefined) this.cacheBytes = () => inner.cacheBytes?.() ?? 0;
     if (inner.frees !== undefined || inner.memoryBytes !== undefined) {
       this.frees = (bytes) => this.#frees(bytes);
     }
