@@ -303,8 +303,7 @@ export interface Replica<Query, Answer> extends ReplicaLeadership, AsyncDisposab
    * already covers everything, it is verified, and replaced only if its file is gone or damaged.
    *
    * Rejects with `snapshot_failed` (the state machine does not support snapshots, or failed to take
-   * one; or it is durable by itself, and members changed since the last command), `disk_full`,
-   * `unavailable` or `closed`. A snapshot affects only this replica's own disk.
+   * one), `disk_full`, `unavailable` or `closed`. A snapshot affects only this replica's own disk.
    */
   snapshot(options?: CallOptions): Promise<SnapshotTaken>;
 

@@ -183,12 +183,15 @@ export class Backups {
 
   /** Takes the view of a state in memory. */
   #view(): HeldState {
-    const { node, snapshots } = this.#components;
+    const { node, snapshots, members } = this.#components;
     if (snapshots.snapshotter.isBusy) {
       throw new RaftError("snapshot_failed", "an earlier call of `save` has not finished");
     }
     return {
-      ...captureState(node.snapshotPoint(), this.#components),
+      ...captureState(
+        { ...node.snapshotPoint(), table: members.membership.table },
+        this.#components,
+      ),
       release: () => Promise.resolve(),
     };
   }

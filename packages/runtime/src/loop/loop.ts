@@ -172,7 +172,10 @@ export class ReplicaLoop {
       "I5: the core hears of each entry",
     );
     this.#wereCommands = !results.includes(undefined);
-    if (!this.#wereCommands) members.onEntriesApplied(entries);
+    if (!this.#wereCommands) {
+      members.onEntriesApplied(entries);
+      snapshots.snapshotter.onOthersApplied(entries);
+    }
     const bytes = totalEntryBytes(entries);
     snapshots.snapshotter.onEntriesApplied(entries, bytes);
     disk.onEntriesApplied(entries, bytes, results);

@@ -337,6 +337,11 @@ export class Members {
     for (const entry of entries) if (entry.kind === "conf-change") this.#passed.push(entry);
   }
 
+  /** The membership at `index`, within `entries`, whose changes have yet to take effect. */
+  membershipWithin(entries: readonly Entry[], index: LogIndex): Membership {
+    return foldMembership(this.#membership, this.#components.node.appliedIndex, entries, index);
+  }
+
   /** The core was told that everything up to here is applied. */
   onApplied(): void {
     if (this.#passed.length === 0) return;

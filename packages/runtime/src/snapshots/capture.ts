@@ -1,5 +1,6 @@
 import { ignoreError, RaftError, type Snapshot } from "@quorate/core";
 import type { SnapshotMetadata, SnapshotStore, StoredSnapshot } from "@quorate/wal";
+import { encodeMembers, type MemberTable } from "@quorate/wire";
 import type { ComponentsWith } from "../base/components.ts";
 import type { Random } from "../api/ports.ts";
 import { type SnapshotChunks, SnapshotContent, snapshotFailed, type Watch } from "./content.ts";
@@ -11,22 +12,29 @@ export interface Capture {
   readonly chunks: SnapshotChunks;
 }
 
-type UsedComponents = ComponentsWith<"members">;
+/** What a snapshot covers, and the table of members at its last entry. */
+export interface SnapshotPoint extends Snapshot {
+  readonly table: MemberTable;
+}
 
 /**
- * Captures the present state for a snapshot that covers what `snapshot` says. Throws `snapshot_failed`, also
+ * Captures the present state for a snapshot that covers what `point` says. Throws `snapshot_failed`, also
  * if that is undefined.
  */
-export function captureState(snapshot: Snapshot | undefined, components: UsedComponents): Capture {
+export function captureState(
+  point: SnapshotPoint | undefined,
+  components: ComponentsWith<never>,
+): Capture {
   const { snapshots } = components.options.stateMachine;
   if (snapshots === undefined) throw failed("the state machine does not support snapshots");
-  if (snapshot === undefined) {
+  if (point === undefined) {
     throw failed(
-      "the last thing applied was a restore or a change of members: try again after the next command",
+      "this node is still joining, or restoring a snapshot: try again once it has caught up",
     );
   }
   const external = snapshots.kind === "durable";
-  const members = components.members.encodedTable();
+  const { table, ...snapshot } = point;
+  const members = encodeMembers(table);
   const metadata = { snapshot, members, id: newSnapshotId(components.options.random), external };
   if (external) return { metadata, chunks: [] };
   try {

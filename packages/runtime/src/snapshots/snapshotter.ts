@@ -20,7 +20,13 @@ import { failureOf, isStateDamage } from "../api/failure.ts";
 import { Scope } from "../time/scope.ts";
 import { LogCompactor } from "./log-compactor.ts";
 import type { Timer } from "../api/ports.ts";
-import { type Capture, captureState, withoutContent, writeSnapshot } from "./capture.ts";
+import {
+  type Capture,
+  captureState,
+  type SnapshotPoint,
+  withoutContent,
+  writeSnapshot,
+} from "./capture.ts";
 import { orFailed, type Watch } from "./content.ts";
 import type { CompleteSnapshotOptions } from "../options/snapshots.ts";
 import { closeWaitMs } from "../state/close-wait.ts";
@@ -84,6 +90,8 @@ export class Snapshotter {
   #beganAt = 0;
   /** The last command that was applied, or the snapshot that was restored after it. */
   readonly #lastCommand: { term: Term; index: LogIndex } = { ...origin };
+  /** The members as of that command, if they have changed since. Only a durable state needs them. */
+  #membersBefore: Pick<SnapshotPoint, "confState" | "table"> | undefined;
   /** Callers that asked for a snapshot of what is applied now, or for the one that is being taken. */
   #waiting: Requester[] = [];
   #served: Requester[] = [];
@@ -133,6 +141,13 @@ export class Snapshotter {
       const { kind, term, index } = at(entries, offset);
       if (kind === "command") return this.#setLastCommand(term, index);
     }
+  }
+
+  /** Call this before `onEntriesApplied` if some of `entries` are no commands, and so may change the members. */
+  onOthersApplied(entries: readonly Entry[]): void {
+    const { node, members } = this.#components;
+    const { index } = entries.findLast(({ kind }) => kind === "command") ?? this.#lastCommand;
+    if (node.confIndex <= index) this.#membersBefore = members.membershipWithin(entries, index);
   }
 
   /** Starts a snapshot if one is due. Call this after entries were applied, or a snapshot restored. */
@@ -316,20 +331,24 @@ export class Snapshotter {
   /**
    * What a snapshot taken now would cover; undefined if none can be taken. A state machine that keeps its
    * own state knows only about commands, so its snapshot ends with the last command. After a restart, it can
-   * then tell whether it still has all of it. That is possible only if the configuration has not changed
-   * since that command.
+   * then tell whether it still has all of it. Later changes of members stay in the log.
    */
-  #point(): Snapshot | undefined {
-    const { node, options } = this.#components;
+  #point(): SnapshotPoint | undefined {
+    const { node, options, members } = this.#components;
     const { stateMachine } = options;
     const { snapshot, appliedIndex, confState, confIndex } = node;
     const isRestoring = snapshot !== undefined && snapshot.index > appliedIndex;
     const isJoining = confState.voters.length === 0;
     if (isRestoring || isJoining || stateMachine.snapshots === undefined) return undefined;
     const isWitness = this.#components.witnesses.own !== undefined;
-    if (stateMachine.snapshots.kind === "memory" || isWitness) return node.snapshotPoint();
-    const { term, index } = this.#lastCommand;
-    return confIndex <= index ? { term, index, confState } : undefined;
+    const isWhole = stateMachine.snapshots.kind === "memory" || isWitness;
+    const { term, index } = isWhole ? node.snapshotPoint() : this.#lastCommand;
+    const membership =
+      confIndex <= index ? { ...members.membership, confState } : this.#membersBefore;
+    // A node that has joined may have applied commands before it has learned of any member.
+    if (membership === undefined || (index > none && membership.confState.voters.length === 0))
+      return undefined;
+    return { term, index, confState: membership.confState, table: membership.table };
   }
 
   #begin(): void {
