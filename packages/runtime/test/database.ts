@@ -1,5 +1,6 @@
 import { type Entry, type LogIndex, RaftError } from "@quorate/core";
 import type { DurableBatch, DurableSnapshots, DurableStateMachine } from "@quorate/runtime";
+import type { SnapshotInbox } from "../src/api/state-machine.ts";
 import { withSubcode } from "../src/api/subcode.ts";
 import { bytesOf, textOf } from "./journal.ts";
 
@@ -31,6 +32,27 @@ export class Database implements DurableStateMachine<null, readonly string[]> {
   constructor(contents: Contents = { index: 0, commands: [], records: new Map() }) {
     this.contents = contents;
     this.synced = contents;
+  }
+
+  /** Gives the database an inbox, whose states outlast a crash in `kept`. */
+  addInbox(kept: Map<LogIndex, Uint8Array[]>): SnapshotInbox {
+    const inbox: SnapshotInbox = {
+      store: async (chunks, index) => {
+        this.onStep();
+        const all = await Array.fromAsync(chunks);
+        this.onStep();
+        kept.set(index, all);
+        this.onStep();
+      },
+      has: async (index) => kept.has(index),
+      restore: (index) => this.snapshots.restore(ReadableStream.from(kept.get(index) ?? []), index),
+      keepOnly: async (index) => {
+        this.onStep();
+        for (const other of kept.keys()) if (other !== index) kept.delete(other);
+      },
+    };
+    Object.assign(this.snapshots, { inbox });
+    return inbox;
   }
 
   readonly snapshots: DurableSnapshots = {

@@ -195,11 +195,7 @@ export interface DurableSnapshots {
   restore(chunks: AsyncIterable<Uint8Array>, index: LogIndex): Promise<void>;
 }
 
-/**
- * Where a durable state machine keeps a state that it has received, beside its present one.
- *
- * @internal
- */
+/** Where a durable state machine keeps a state that it has received, beside its present one. */
 export interface SnapshotInbox {
   /**
    * Keeps the state in `chunks`, which is that after the entry at `index`, and resolves once it is checked and
@@ -279,18 +275,32 @@ export interface SessionChange {
   readonly value: Uint8Array | undefined;
 }
 
-/** Returns `snapshots` with another `restore`. */
+/** Returns `snapshots` with `around` in place of every restore, from chunks or from the inbox. */
 export function withRestore(
   snapshots: DurableSnapshots,
-  restore: DurableSnapshots["restore"],
+  around: (restore: () => Promise<void>) => Promise<void>,
 ): DurableSnapshots {
+  const { inbox } = snapshots;
   return {
     kind: "durable",
     appliedIndex: () => snapshots.appliedIndex(),
     pin: () => snapshots.pin(),
     pinForBackup: snapshots.pinForBackup,
-    restore,
+    restore: (chunks, index) => around(() => snapshots.restore(chunks, index)),
+    inbox: inbox && {
+      store: (chunks, index) => inbox.store(chunks, index),
+      has: (index) => inbox.has(index),
+      restore: (index) => around(() => inbox.restore(index)),
+      keepOnly: (index) => inbox.keepOnly(index),
+    },
   };
+}
+
+/** The inbox of `machine`, if it has one. */
+export function inboxOf({
+  snapshots,
+}: Pick<StateMachine<never, unknown>, "snapshots">): SnapshotInbox | undefined {
+  return snapshots?.kind === "durable" ? snapshots.inbox : undefined;
 }
 
 /** Whether `value` is a promise. */

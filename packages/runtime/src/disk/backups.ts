@@ -115,12 +115,12 @@ export class Backups {
   }
 
   #guardRestore(snapshots: DurableSnapshots): DurableSnapshots {
-    return withRestore(snapshots, (chunks, index) => {
-      if (!this.#isPinned) return snapshots.restore(chunks, index);
+    return withRestore(snapshots, (restore) => {
+      if (!this.#isPinned) return restore();
       // The call fails at once: if its disk waits for a reader, only the caller can end that wait.
       this.#overtaken = this.#scope;
       this.#scope?.stop();
-      return this.#untilEnded().then(() => snapshots.restore(chunks, index));
+      return this.#untilEnded().then(restore);
     });
   }
 

@@ -32,13 +32,12 @@ export class DurableKeeper implements SessionKeeper {
   table: SessionTable | undefined;
 
   constructor(inner: DurableStateMachine<never, unknown>) {
-    const { snapshots } = inner;
     this.#inner = inner;
-    this.snapshots = withRestore(snapshots, async (chunks, index) => {
+    this.snapshots = withRestore(inner.snapshots, async (restore) => {
       if (this.#loading !== undefined) await this.#loading.catch(ignoreError);
       this.table = undefined;
       this.#isCurrent = false;
-      return snapshots.restore(chunks, index);
+      return restore();
     });
   }
 

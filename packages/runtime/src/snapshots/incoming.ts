@@ -1,6 +1,9 @@
 import { assert, RaftError } from "@quorate/core";
-import type { SnapshotMetadata, SnapshotStore, SnapshotWriter, StoredSnapshot } from "@quorate/wal";
+import type { SnapshotMetadata, SnapshotWriter, StoredSnapshot } from "@quorate/wal";
 import type { SnapshotChunk } from "@quorate/wire";
+
+/** Where the content of an incoming snapshot goes. */
+export type IncomingWriter = Omit<SnapshotWriter, "written">;
 
 /** What an incoming snapshot works with. After `discard`, none of this is called any more. */
 export interface IncomingSnapshotDeps {
@@ -42,7 +45,7 @@ export class IncomingSnapshot {
   readonly #bytes: number;
   readonly #deps: IncomingSnapshotDeps;
   #phase: Phase = "opening";
-  #writer: SnapshotWriter | undefined;
+  #writer: IncomingWriter | undefined;
   /** How much is on the disk, and how much was accepted. */
   #receivedBytes = 0;
   #takenBytes = 0;
@@ -53,7 +56,7 @@ export class IncomingSnapshot {
 
   /** Starts at once. */
   constructor(
-    store: SnapshotStore,
+    store: { create(metadata: SnapshotMetadata): Promise<IncomingWriter> },
     metadata: SnapshotMetadata,
     bytes: number,
     deps: IncomingSnapshotDeps,
@@ -150,7 +153,7 @@ export class IncomingSnapshot {
     this.#deps.onOpened();
   }
 
-  #onWritten(writer: SnapshotWriter, bytes: number, chunk: SnapshotChunk): void {
+  #onWritten(writer: IncomingWriter, bytes: number, chunk: SnapshotChunk): void {
     if (this.#phase === "over") return;
     this.#receivedBytes += bytes;
     assert(this.#receivedBytes <= this.#takenBytes, "what is written was taken");

@@ -20,6 +20,8 @@ import type { ComponentsWith } from "../base/components.ts";
 import type { SnapshotReceiving } from "../api/status.ts";
 import type { Restorable } from "../state/apply-queue.ts";
 import type { Timer } from "../api/ports.ts";
+import { inboxOf } from "../api/state-machine.ts";
+import { InboxStore } from "./inbox-store.ts";
 import { IncomingSnapshot } from "./incoming.ts";
 import { restorableOf } from "./restore.ts";
 import { isStateless } from "./source.ts";
@@ -55,6 +57,8 @@ const keptStallCount = 4;
  *
  *     offer ──► a file, chunk by chunk ──► verified, durable ──► the core ──► the state machine
  *
+ * A state machine with an inbox takes the place of the file: see `InboxStore`.
+ *
  * The core learns of a snapshot only once it is durable here. If the connection breaks, or the sender loses
  * its leadership, the part that was received is kept: the next node that offers the same snapshot continues
  * from there. A newer snapshot replaces it. None is accepted while an earlier one still waits for the state
@@ -66,12 +70,16 @@ const keptStallCount = 4;
  * entry, the log stays, and nothing is restored.
  */
 export class SnapshotReceiver {
+  /** Present if the state machine has an inbox. */
+  readonly inbox: InboxStore | undefined;
   readonly #components: UsedComponents;
   #incoming: Incoming | undefined;
   /** The snapshot that the core has, but the state machine does not have yet. */
   #installing: StoredSnapshot | undefined;
   /** When that snapshot was received. */
   #installingAt = 0;
+  /** The last stored snapshot that the core was given, whether or not it has taken it. */
+  #offered: StoredSnapshot | undefined;
   /** Partial files that are being removed. */
   readonly #leaving = new LazySet<Promise<void>>();
   #timer: Timer | undefined;
@@ -81,6 +89,8 @@ export class SnapshotReceiver {
 
   constructor(components: UsedComponents) {
     this.#components = components;
+    const inbox = inboxOf(components.options.stateMachine);
+    this.inbox = inbox && new InboxStore(inbox, components);
   }
 
   /** The snapshot that is being received, if any. */
@@ -165,18 +175,25 @@ export class SnapshotReceiver {
     this.#isStopped = true;
     this.#pauses?.stop();
     this.#drop();
-    await Promise.all(this.#leaving);
+    await Promise.all([...this.#leaving, this.inbox?.stop()]);
   }
 
   /**
    * Whether a stored snapshot can be used instead: one from a leader that was deposed before the core here
    * could install it. What is committed remains committed in every later term.
+   *
+   * A state in the inbox is used even if it is older than the offer, since the disk may have no room for another.
    */
   #installStored(stream: Stream, { index }: Snapshot): boolean {
-    const { newest } = this.#components.store;
-    if (newest === undefined || newest.external || newest.snapshot.index < index) return false;
-    this.#install(stream, newest, this.#components.clock.now());
-    return true;
+    const { node, store, clock } = this.#components;
+    const { newest } = store;
+    if (newest === undefined) return false;
+    const isEnough = newest.snapshot.index >= index;
+    const isUnused = newest.snapshot.index > node.commitIndex && newest !== this.#offered;
+    const isUsable =
+      this.inbox?.holds(newest) === true ? isEnough || isUnused : isEnough && !newest.external;
+    if (isUsable) this.#install(stream, newest, clock.now(), newest.contentBytes);
+    return isUsable;
   }
 
   #receive(stream: Stream, offer: SnapshotOffer): void {
@@ -216,7 +233,7 @@ export class SnapshotReceiver {
     // Copied: the bytes of the offer are part of a frame, which would otherwise be kept in memory.
     const id = snapshotId.slice();
     const metadata = { snapshot, members: members.slice(), id, external: isStateless(id) };
-    const download = new IncomingSnapshot(store, metadata, bytes, {
+    const download = new IncomingSnapshot(this.inbox ?? store, metadata, bytes, {
       windowBytes: this.#components.options.snapshotWindowBytes,
       onOpened: () => this.#answerMore(incoming),
       onWritten: () => {
@@ -226,7 +243,7 @@ export class SnapshotReceiver {
       onStored: (stored) => {
         assert(this.#incoming === incoming, "a snapshot that was dropped is not installed");
         this.#forget();
-        this.#install(incoming.stream, stored, beganAt);
+        this.#install(incoming.stream, stored, beganAt, download.receivedBytes);
       },
       onFailed: (error) => {
         assert(this.#incoming === incoming, "a snapshot that was dropped reports nothing");
@@ -241,16 +258,18 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Hands a durable snapshot to the core, as a message from its sender. It was first offered at `beganAt`.
+   * Hands a durable snapshot to the core, as a message from its sender. It was first offered at `beganAt`, and its
+   * content has `bytes`.
    */
-  #install(stream: Stream, stored: StoredSnapshot, beganAt: number): void {
+  #install(stream: Stream, stored: StoredSnapshot, beganAt: number, bytes: number): void {
     const { node, clock } = this.#components;
     const { from, term } = stream;
-    const { snapshot, contentBytes } = stored;
+    const { snapshot } = stored;
     if (term < node.term) {
       this.#refuse(stream, deposed(term));
       return;
     }
+    this.#offered = stored;
     const message: InstallSnapshot = {
       kind: "install-snapshot",
       from,
@@ -271,12 +290,12 @@ export class SnapshotReceiver {
     }
     if (node.appliedIndex < snapshot.index) this.#installing = stored;
     this.#installingAt = clock.now();
-    this.#answer(stream, contentBytes, "installed");
+    this.#answer(stream, bytes, "installed");
     this.#components.events.emit({
       kind: "snapshot-received",
       peer: from,
       index: snapshot.index,
-      bytes: contentBytes,
+      bytes,
       ms: this.#installingAt - beganAt,
     });
     this.#components.loop.wake();
@@ -358,6 +377,7 @@ export class SnapshotReceiver {
 const harmlessCodes: ReadonlySet<string> = new Set([
   "disk_full",
   "corrupt",
+  "snapshot_failed",
   "invalid_argument",
   "closed",
 ]);

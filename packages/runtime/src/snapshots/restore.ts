@@ -1,5 +1,6 @@
 import {
   assert,
+  ignoreError,
   isSafe,
   type LogIndex,
   none,
@@ -10,9 +11,10 @@ import {
 import { isPassingDiskError, type SnapshotStore, type StoredSnapshot } from "@quorate/wal";
 import type { Restorable } from "../state/apply-queue.ts";
 import type { Scope } from "../time/scope.ts";
-import type { StateMachine } from "../api/state-machine.ts";
+import { inboxOf, type StateMachine } from "../api/state-machine.ts";
 import { withSubcode } from "../api/subcode.ts";
 import { failed } from "./capture.ts";
+import type { Watch } from "./content.ts";
 
 /** Resolves when a read that has met a transient error may be tried again. */
 type UntilRetry = (error: RaftError) => Promise<void>;
@@ -31,6 +33,7 @@ export function restorableOf(
   return {
     snapshot,
     members: stored.members,
+    isInInbox: stored.external,
     chunks: () => retriedChunksOf(store, stored, untilRetry),
   };
 }
@@ -81,20 +84,32 @@ async function* chunksOf(
  *
  * Rejects with `snapshot_failed` if the log no longer holds what the state machine lacks, with `corrupt` if
  * the snapshot is damaged, with `state_machine_failed` if the index is invalid, or with the error of the
- * state machine. The end of `scope` ends a wait for `appliedIndex`.
+ * state machine. The end of `scope` ends any wait but that for a restore.
  */
 export async function restoreAtStart(
   stateMachine: Pick<StateMachine<never, unknown>, "snapshots">,
   store: SnapshotStore,
   scope?: Scope,
 ): Promise<LogIndex> {
+  const wait: Watch = (what, step) => scope?.wait(what, step) ?? step;
+  const index = await restoreNewest(stateMachine, store, wait);
+  const inbox = inboxOf(stateMachine);
+  // What cannot be removed now goes before the next transfer.
+  if (inbox !== undefined) await wait("the inbox", inbox.keepOnly(none).catch(ignoreError));
+  return index;
+}
+
+async function restoreNewest(
+  stateMachine: Pick<StateMachine<never, unknown>, "snapshots">,
+  store: SnapshotStore,
+  wait: Watch,
+): Promise<LogIndex> {
   const { snapshots } = stateMachine;
   const { newest } = store;
   const index = newest?.snapshot.index ?? none;
   let appliedIndex: LogIndex = none;
   if (snapshots?.kind === "durable") {
-    const asked = Promise.resolve(snapshots.appliedIndex());
-    appliedIndex = await (scope?.wait("appliedIndex", asked) ?? asked);
+    appliedIndex = await wait("appliedIndex", Promise.resolve(snapshots.appliedIndex()));
   }
   if (!isSafe(appliedIndex)) {
     const detail = `appliedIndex must give an index: got ${shown(appliedIndex)}`;
@@ -107,6 +122,11 @@ export async function restoreAtStart(
     );
   }
   if (newest.external) {
+    const inbox = inboxOf(stateMachine);
+    if (inbox !== undefined && (await wait("the inbox", inbox.has(index)))) {
+      await inbox.restore(index);
+      return index;
+    }
     const trouble =
       snapshots.kind === "durable"
         ? `has ${appliedIndex}: the state was lost. Check the path of its database. If the database is ` +

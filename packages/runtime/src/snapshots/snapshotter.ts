@@ -317,11 +317,13 @@ export class Snapshotter {
     return index > newestIndex || (index === newestIndex && this.#isNeeded);
   }
 
-  /** The newest snapshot, if it has content that a durable state machine has as well. */
+  /** The newest snapshot, if a durable state machine has its content, and its file or the inbox has that too. */
   #secondCopy(): StoredSnapshot | undefined {
     if (this.#components.options.stateMachine.snapshots?.kind !== "durable") return undefined;
     const { newest } = this.#components.store;
-    if (newest === undefined || newest.contentBytes === 0) return undefined;
+    if (newest === undefined) return undefined;
+    const { inbox } = this.#components.snapshots.receiver;
+    if (newest.contentBytes === 0 && inbox?.holds(newest) !== true) return undefined;
     if (newest.snapshot.index > this.#lastCommand.index) return undefined;
     // Until the logs of the founders are known, only `Bootstrap` may rewrite the first snapshot.
     const { members } = this.#components.members.membership.table;
@@ -500,6 +502,7 @@ export class Snapshotter {
       const { clock, loop, events } = this.#components;
       const { snapshot, contentBytes: bytes } = stored;
       const ms = clock.now() - this.#beganAt;
+      this.#components.snapshots.receiver.inbox?.onDurable(snapshot.index);
       // Wake an idle group, because only a tick measures how much memory the snapshot has freed.
       loop.resumeTicks();
       events.emit({ kind: "snapshot-taken", index: snapshot.index, bytes, ms });

@@ -16,7 +16,7 @@ import type { LoopWith } from "../base/components.ts";
 import { nextDigestIndex } from "../options/digests.ts";
 import type { ApplyPace } from "./pace.ts";
 import { checked, settle } from "./results.ts";
-import { isPromiseLike, type StateMachine } from "../api/state-machine.ts";
+import { inboxOf, isPromiseLike, type StateMachine } from "../api/state-machine.ts";
 import type { Context } from "../time/context.ts";
 
 /** The functions of a state machine that the queue calls, and that a wrapper must therefore pass on. */
@@ -44,6 +44,8 @@ export interface Restorable {
   readonly snapshot: Snapshot;
   /** The member table at the same entry, encoded. */
   readonly members: Uint8Array;
+  /** Whether the state is in the inbox of the state machine, and not in `chunks`. */
+  readonly isInInbox?: boolean;
   /** The state. Read once, after everything that was queued before has been applied. */
   chunks(): AsyncIterable<Uint8Array>;
 }
@@ -242,7 +244,8 @@ export class ApplyQueue<Query, Answer> {
     this.#busy = "restore";
     try {
       const chunks = this.#untilStopped(from.chunks());
-      await snapshots.restore(chunks, index);
+      const inbox = from.isInInbox === true ? inboxOf(this.#stateMachine) : undefined;
+      await (inbox === undefined ? snapshots.restore(chunks, index) : inbox.restore(index));
       // `restore` may stop reading before the iterator has ended, so the iterator is closed here.
       await chunks.return();
     } catch (error) {

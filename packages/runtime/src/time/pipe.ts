@@ -33,6 +33,11 @@ export class Pipe {
     });
   }
 
+  /** Reads all chunks. */
+  async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array, void> {
+    for (let chunk = await this.read(); chunk !== undefined; chunk = await this.read()) yield chunk;
+  }
+
   /** Tells the reader that all was written. */
   end(): void {
     this.#isEnded = true;
