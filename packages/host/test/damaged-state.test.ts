@@ -20,8 +20,9 @@ test.each<Place>(["a query", "opening its folder", "its start"])(
           const database = new Database();
           const reject = () => Promise.reject(damage());
           if (isSpoiled(isNew, "a query")) Object.assign(database, { query: reject });
-          if (isSpoiled(isNew, "its start"))
+          if (isSpoiled(isNew, "its start")) {
             Object.assign(database.snapshots, { appliedIndex: reject });
+          }
           databases.push(database);
           return exactlyOnce(database);
         },

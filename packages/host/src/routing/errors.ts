@@ -5,7 +5,7 @@ import { hostOf } from "../api/ids.ts";
 
 /** How the reason for a damaged log or state ends. For a host, that advice holds only if the log is its catalog's. */
 const logAdvice =
-  /[;:] (restore this file exactly as it was last written, or )?remove this node from the cluster and add one with a new id and an empty disk|\. Check the path of its database\. .* an empty database|\. The log cannot repair it: .* has the state/g;
+  /[;:] (restore this file exactly as it was last written, or )?remove this node from the cluster and add one with a new id and an empty disk|\. Check the path of its database\. .* an empty database|\.? The log cannot repair it: .* has the state/g;
 
 /** Why a copy has failed, without the advice to replace its node: the host is sound, and gets a new copy. */
 export function aboutCopy(reason: string): string {

@@ -1,4 +1,4 @@
-import { messageOf, RaftError } from "@quorate/core";
+import { messageOf, punctuated, RaftError } from "@quorate/core";
 import { subcodeOf, withSubcode } from "./subcode.ts";
 
 /** The coded error for a failure of a disk, a state machine or a snapshot. */
@@ -20,7 +20,7 @@ export function isStateDamage(error: unknown): error is RaftError {
 export function damageOf(error: unknown): RaftError | undefined {
   if (!isStateDamage(error)) return undefined;
   const reason =
-    `${error.reason}. The log cannot repair it: replace this node by one with a new id and an empty ` +
+    `${punctuated(error.reason)} The log cannot repair it: replace this node by one with a new id and an empty ` +
     "data directory, or restore a backup if no other member has the state";
   return withSubcode("state_damaged", new RaftError("corrupt", reason, { cause: error.cause }));
 }

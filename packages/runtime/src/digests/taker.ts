@@ -37,8 +37,6 @@ export class DigestTaker {
   /** The state is at `index`. It must stay there until the returned promise, if any, resolves. */
   take(index: LogIndex, term: Term, occasion: Occasion): void | Promise<void> {
     const { clock } = this.#components;
-    const stateMachine: Pick<StateMachine<never, unknown>, "digest"> = this.#components.options
-      .stateMachine;
     if (this.#isStopped) return;
     const isDemanded = occasion === "agreed" && this.#components.options.skipsSlowDigests !== true;
     if (this.#background !== undefined) {
@@ -48,7 +46,7 @@ export class DigestTaker {
     const isTimed = occasion === "in-passing";
     if (occasion !== "at-rest" && schedule?.isDue(index, clock.now(), isTimed) === false) return;
     const computing = this.#compute(index, term, schedule);
-    if (computing === undefined || !runsInBackground(stateMachine.digest)) return computing;
+    if (computing === undefined || !this.#runsInBackground()) return computing;
     this.#background = computing.then(() => void (this.#background = undefined));
     // The digest of a small state ends within this iteration of the event loop. Without the wait, it would still be
     // running at the next agreed index in the same batch, which would be left out.
@@ -67,20 +65,19 @@ export class DigestTaker {
     term: Term,
     schedule: DigestSchedule | undefined,
   ): undefined | Promise<void> {
-    const { stateMachine, clock } = this.#components.options;
-    const { loop } = this.#components;
+    const { loop, clock } = this.#components;
     const beganAt = clock.now();
     schedule?.onBegun(beganAt);
     const onGiven = (given: unknown): void => {
       schedule?.onTaken(index, beganAt, clock.now());
-      if (given === undefined && runsInBackground(stateMachine.digest)) return;
+      if (given === undefined && this.#runsInBackground()) return;
       // Not `slice`: a Buffer's `slice` shares its memory.
       if (isDigest(given)) this.#onTaken({ index, term, digest: new Uint8Array(given) });
       else this.#fail(notADigest());
     };
     let digest: unknown;
     try {
-      digest = stateMachine.digest?.();
+      digest = this.#components.options.stateMachine.digest?.();
     } catch (error) {
       this.#fail(error);
       return undefined;
@@ -93,6 +90,12 @@ export class DigestTaker {
       (given) => loop.resume(() => onGiven(given)),
       (error: unknown) => loop.resume(() => this.#fail(error)),
     );
+  }
+
+  #runsInBackground(): boolean {
+    const machine: Pick<StateMachine<never, unknown>, "digest"> = this.#components.options
+      .stateMachine;
+    return runsInBackground(machine.digest);
   }
 
   #fail(error: unknown): void {

@@ -347,9 +347,9 @@ export class Snapshotter {
     const { term, index } = isWhole ? node.snapshotPoint() : this.#lastCommand;
     const membership =
       confIndex <= index ? { ...members.membership, confState } : this.#membersBefore;
+    if (membership === undefined) return undefined;
     // A node that has joined may have applied commands before it has learned of any member.
-    if (membership === undefined || (index > none && membership.confState.voters.length === 0))
-      return undefined;
+    if (index > none && membership.confState.voters.length === 0) return undefined;
     return { term, index, confState: membership.confState, table: membership.table };
   }
 

@@ -83,7 +83,7 @@ test("a durable state machine's snapshot replaces entries that an evicted empty 
   await cluster.close();
 });
 
-test("after a change of members, a durable state machine needs a command for that snapshot, and says so", async () => {
+test("after a change of members, a durable state machine takes that snapshot without a further command", async () => {
   const cluster = new Cluster(1, small);
   const leader = await cluster.start(1, undefined, { stateMachine: new DurableLedger() });
   await cluster.untilLed();
@@ -92,13 +92,6 @@ test("after a change of members, a durable state machine needs a command for tha
   const options = { voters: [], join: true, stateMachine: new DurableLedger() };
   const joiner = await cluster.start(2, undefined, options);
   const added = leader.replica.members.add({ id: 2, address: "" }, { timeoutMs: 60_000 });
-  await cluster.run(10_000);
-  const finding = explain(leader.replica.status()).find(({ subject }) => subject === "read-log");
-  expect([countersOf(joiner).restored, finding?.remedy]).toEqual([
-    0,
-    expect.stringContaining("one more command"),
-  ]);
-  await cluster.write(leader, "more");
   await cluster.done(added);
   expect(countersOf(joiner).restored).toBe(1);
   await cluster.close();

@@ -1,5 +1,5 @@
 // @module-tag long
-import { at, type LogIndex, RaftError } from "@quorate/core";
+import { assert, at, type LogIndex, RaftError } from "@quorate/core";
 import { exactlyOnce } from "@quorate/runtime";
 import { expect, test } from "vitest";
 import { sized } from "../../../../scripts/suite/effort.ts";
@@ -23,7 +23,8 @@ async function withLaggard() {
   await group.run(500);
   group.hub.isolate(id);
   await write(20);
-  const inbox = inboxOf(database) as SnapshotInbox;
+  const inbox = inboxOf(database);
+  assert(inbox !== undefined, "the database was given an inbox");
   /** Resolves when the follower has all commands, and only once. */
   const untilWhole = async (): Promise<void> => {
     const isWhole = (): boolean => {

@@ -413,10 +413,8 @@ test("a snapshot of a durable state has the configuration of where it ends", asy
   await cluster.done(node.replica.members.add({ id: 9, address: "host-9", as: "learner" }));
   expect(node.raft.confState.learners).toEqual([9]);
   const early = node.components.snapshots.snapshotter.take();
-  await Promise.all([
-    expect(early).rejects.toMatchObject({ code: "snapshot_failed" }),
-    cluster.settle(),
-  ]);
+  await cluster.settle();
+  expect((await early).snapshot).toMatchObject({ index: 4, confState: { learners: [] } });
   propose(cluster, node, 4, 4);
   await cluster.settle();
   const asked = node.components.snapshots.snapshotter.take();

@@ -5,7 +5,7 @@ import { subcodeOf } from "../../src/api/subcode.ts";
 import { backUpTo } from "../../src/inner/replica.ts";
 import { Watched } from "../cluster.ts";
 import { type DatabaseGroup, startDatabases } from "../database-group.ts";
-import { Database, damage } from "../database.ts";
+import { type Database, damage } from "../database.ts";
 
 type Member = DatabaseGroup["leader"];
 
