@@ -51,6 +51,7 @@ async function isHot(journal: Buffer): Promise<boolean> {
   if (((await stat(journal).catch(ignoreError))?.size ?? 0) === 0) return false;
   const file = await open(journal).catch(ignoreError);
   // SQLite, too, takes a journal that it cannot read for a hot one.
-  const read = await file?.read(Buffer.alloc(1)).finally(() => file.close());
+  const read = await file?.read(Buffer.alloc(1)).catch(ignoreError);
+  await file?.close();
   return read?.buffer[0] !== 0;
 }
