@@ -42,7 +42,9 @@ test("the digest is the one that FORMAT.md defines, at once and on a thread", as
     [table("t", 3), ...values.map((value, at) => int(at + 1) + value + int(at + 1))],
   ];
   const expected = createHash("sha256").update(bytes.flat().join(""), "hex").digest("hex");
-  expect(expected).toMatchInlineSnapshot(`"79e90b1624c59f9273de40c5272d7593d7b51dbfeaa1ec9d780b2bfa6ca9bf17"`);
+  expect(expected).toMatchInlineSnapshot(
+    `"79e90b1624c59f9273de40c5272d7593d7b51dbfeaa1ec9d780b2bfa6ca9bf17"`,
+  );
   expect(await (await openFiles(sample)).hex()).toBe(expected);
   expect(await (await openFiles(sample + ballast)).hex()).toBe(expected);
 });

@@ -303,3 +303,20 @@ test("keys that have filled the memory still expire", async () => {
   expect(await codeOf("4")).toBe("resolved");
   await cluster.close();
 });
+
+test("a cache counts as memory, but never fills it", async () => {
+  const stateMachine = exactlyOnce({
+    apply: (entries: readonly unknown[]) => entries.map(() => new Uint8Array(0)),
+    query: () => [],
+    memoryBytes: () => 2 ** 22,
+    cacheBytes: () => 2 ** 22,
+  });
+  const cluster = new Cluster(1, { stateMachine, memoryBytesMax: 2 ** 20 });
+  await cluster.start(1);
+  await cluster.untilLed();
+  const { replica } = cluster.leader;
+  expect(replica.status().memory.stateBytes).toBe(2 ** 19);
+  const written = proposeWithKey({ replica, clock: cluster.clock }, "key", "a");
+  expect((await settled(cluster, written)).code).toBe("resolved");
+  await cluster.close();
+});
