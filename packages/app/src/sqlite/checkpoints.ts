@@ -33,7 +33,7 @@ export class Checkpoints {
   /** How many scans and pinned states read the database. No checkpoint can pass them. */
   #readerCount = 0;
   #running: Promise<void> | undefined;
-  #tidying: Promise<void> | undefined;
+  #isTidying = false;
   #isTidyingDue = false;
   /** How many pages were returned since the file last shrank. */
   #freedCount = 0;
@@ -132,16 +132,17 @@ export class Checkpoints {
 
   #tidySoon(): void {
     this.#isTidyingDue = true;
-    this.#tidying ??= this.#tidyWhileDue();
+    if (!this.#isTidying) void this.#tidyWhileDue();
   }
 
   async #tidyWhileDue(): Promise<void> {
+    this.#isTidying = true;
     do {
       await this.scope.sleep(pauseMs, { keepAlive: false });
       this.#isTidyingDue = false;
       await this.#tidy().catch(this.#fail);
     } while (this.#isTidyingDue && this.scope.isRunning);
-    this.#tidying = undefined;
+    this.#isTidying = false;
   }
 
   /** Returns free pages in short steps, and makes a checkpoint that no later commit may come to begin. */

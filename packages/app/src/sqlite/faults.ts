@@ -41,6 +41,7 @@ export function faultIn(path: string, cause: unknown): RaftError {
   return new RaftError("storage_failed", reason, { cause });
 }
 
+/** Whether SQLite has thrown `error` at a file that is damaged, or is no database. */
 export function isDamage(error: unknown): boolean {
   return damageCodes.includes(kindOf(error));
 }

@@ -43,8 +43,8 @@ export class DatabaseFiles {
       // These are earlier databases, and what a crash has left of a copy or a replacement.
       for (const name of names) {
         const isOwn = /^(\d+\.sqlite|copy-\d+|incoming(-\d+)?)(-wal|-shm|-journal)?$/.test(name);
-        if (isOwn && !name.startsWith(`${files.#number}.`))
-          await rm(join(dir, name), { force: true });
+        if (!isOwn || name.startsWith(`${files.#number}.`)) continue;
+        await rm(join(dir, name), { force: true });
       }
       return files;
     } catch (error) {

@@ -1,6 +1,6 @@
 import { readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { type LogIndex, messageOf, RaftError } from "@quorate/core";
+import { type LogIndex, messageOf, punctuated, RaftError } from "@quorate/core";
 import { isGone, NodeDisk, privateFileMode } from "@quorate/node";
 import type { Scope } from "@quorate/runtime";
 import { check } from "./check.ts";
@@ -53,7 +53,7 @@ export class Inbox {
       // The caller knows more about a file that is no database at all.
       if (!isDamage(cause) || errcodeOf(cause) === notADatabase) throw cause;
       const reason =
-        `the database that has arrived is damaged, and is refused: ${messageOf(cause)}. ` +
+        `the database that has arrived is damaged, and is refused: ${punctuated(messageOf(cause))} ` +
         "If it was to found or restore the group, take a sound file, and a new directory";
       throw new RaftError("state_machine_failed", reason, { cause });
     }

@@ -127,13 +127,12 @@ class ValueHash {
 
   /** A string has the bytes of a text in hexadecimal digits. */
   add(value: SQLOutputValue): void {
+    const buffer = this.#buffer;
     if (value === null) this.#begin(tags.null, 0);
-    else if (typeof value === "bigint")
-      this.#buffer.writeBigInt64BE(value, this.#begin(tags.integer, 8));
-    else if (typeof value === "number")
-      this.#buffer.writeDoubleBE(value, this.#begin(tags.real, 8));
     else if (typeof value === "string") this.addBytes(tags.text, Buffer.from(value, "hex"));
-    else this.addBytes(tags.blob, value);
+    else if (typeof value === "object") this.addBytes(tags.blob, value);
+    else if (typeof value === "number") buffer.writeDoubleBE(value, this.#begin(tags.real, 8));
+    else buffer.writeBigInt64BE(value, this.#begin(tags.integer, 8));
   }
 
   addBytes(tag: number, bytes: Uint8Array): void {

@@ -43,7 +43,8 @@ function choose(): void {
 function lacksFolder(scratch: DatabaseSync): boolean {
   try {
     scratch.exec("PRAGMA cache_size = 1; CREATE TABLE probe AS SELECT zeroblob(100000)");
-  } catch {
+  } catch (error) {
+    ignoreError(error);
     return true;
   }
   // A replica on another thread may have set its own folder, which will not last.

@@ -21,8 +21,8 @@ parentPort?.on("message", (task: Task) => {
   try {
     reply({ kind: "done", digest: carryOut(task) });
   } catch (error) {
-    const { message, errcode }: Record<string, unknown> = Object(error);
-    reply({ kind: "failed", message: String(message), errcode });
+    const message = error instanceof Error ? error.message : String(error);
+    reply({ kind: "failed", message, errcode: Reflect.get(Object(error), "errcode") });
   }
 });
 
@@ -59,6 +59,9 @@ function compact(copy: DatabaseSync, into: string): void {
   for (const { name, type } of copy.prepare("PRAGMA main.table_list").all()) {
     if (type !== "virtual") continue;
     try {
+      // An index for search takes its commands in a hidden column that has the name of the table.
+      const columns = copy.prepare(`PRAGMA main.table_xinfo(${quoted(name)})`).all();
+      if (!columns.some((column) => column["name"] === name && column["hidden"] === 1)) continue;
       // FTS5 keeps deleted words until it merges its index.
       copy.exec(`INSERT INTO ${quoted(name)} (${quoted(name)}) VALUES ('optimize')`);
     } catch (error) {

@@ -35,7 +35,7 @@ longTest(
     for (const first of changes.keys()) {
       const states = [];
       for (const change of [...changes.slice(first), ...changes.slice(0, first)]) {
-        await change();
+        await Promise.try<unknown, []>(change);
         const [digest, pinned] = [await hex(), await files.pin()];
         states.push({ digest, pinned, bytes: await bytesOf(pinned) });
       }

@@ -296,7 +296,8 @@ test("a step that drops a table leaves a sound file", async () => {
   const { start } = await groupOf(1);
   const stateMachine = anySql("CREATE TABLE early (a UNIQUE)", notesTable, "DROP TABLE early");
   const first = await start(1, { stateMachine });
-  await first.db.write(insert, "a");
+  await stateMachine.on(first.replica).write(insert, "a");
   await first.replica.close();
-  expect(await (await start(1, { stateMachine })).db.read(counting)).toEqual([{ count: 1 }]);
+  const second = await start(1, { stateMachine });
+  expect(await stateMachine.on(second.replica).read(counting)).toEqual([{ count: 1 }]);
 });

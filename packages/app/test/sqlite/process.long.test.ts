@@ -33,7 +33,7 @@ const prelude = `
 /** Runs `program` in `cwd`, after the shell's commands `setup`, and returns what it has printed. */
 async function run(cwd: string, program: string, setup: string, wrapper: string[] = []) {
   writeFileSync(join(cwd, "program.mjs"), `${prelude}\n${program}\nprocess.exit();`);
-  const [file = "", ...args] = [
+  const [file, ...args] = [
     ...wrapper,
     "sh",
     "-ec",
