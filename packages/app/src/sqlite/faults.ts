@@ -53,8 +53,8 @@ export function isHarmless(error: unknown): boolean {
 
 /** Whether `error`, or its cause, says that a file could not be opened or a thread could not start. */
 export function isUnopened(error: unknown): boolean {
-  if (kindOf(error) === cannotOpen || /^(E[MN]FILE|ERR_WORKER_INIT)/.test(systemCode(error)))
-    return true;
+  if (kindOf(error) === cannotOpen) return true;
+  if (/^(E[MN]FILE|ERR_WORKER_INIT)/.test(systemCode(error))) return true;
   return isError(error) && isUnopened(error.cause);
 }
 

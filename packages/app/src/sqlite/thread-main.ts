@@ -21,7 +21,7 @@ parentPort?.on("message", (task: Task) => {
   try {
     reply({ kind: "done", digest: carryOut(task) });
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error);
+    const message = Error.isError(error) ? error.message : String(error);
     reply({ kind: "failed", message, errcode: Reflect.get(Object(error), "errcode") });
   }
 });
