@@ -70,6 +70,7 @@ export function searchRowidQueries(database: DatabaseSync): string[] {
   );
 }
 
+/** The error for a rowid above the limit. */
 export function rowidRefusal(): SqliteError {
   return refusal(`a rowid must be at most ${rowidMax}`);
 }

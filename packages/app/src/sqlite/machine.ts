@@ -1,5 +1,13 @@
 import { createHash } from "node:crypto";
-import { assert, type Entry, joinChunks, type LogIndex, messageOf, RaftError } from "@quorate/core";
+import {
+  assert,
+  type Entry,
+  joinChunks,
+  type LogIndex,
+  messageOf,
+  punctuated,
+  RaftError,
+} from "@quorate/core";
 import {
   Alerts,
   type DurableBatch,
@@ -242,6 +250,10 @@ class SqliteMachine
     return this.#files.memoryBytes;
   }
 
+  cacheBytes(): number {
+    return this.#files.memoryBytes;
+  }
+
   [Symbol.asyncDispose](): Promise<void> {
     return this.#files.close();
   }
@@ -356,7 +368,7 @@ class SqliteMachine
     });
     if (isThrown) {
       registry.steps.failure = { name, index, reason: messageOf(thrown).slice(0, reasonLengthMax) };
-      const reason = `${name} has failed, and has changed nothing: ${messageOf(thrown)}. Edit the step, or correct the data and restart a member`;
+      const reason = `${name} has failed, and has changed nothing: ${punctuated(messageOf(thrown))} Edit the step, or correct the data and restart a member`;
       if (registry.names.has(name) && this.#alerts.note(name)) {
         registry.warn?.(new RaftError("invalid_argument", reason));
       }

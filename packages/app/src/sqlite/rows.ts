@@ -4,8 +4,9 @@ import { shown } from "@quorate/core";
 import { put } from "@quorate/typed";
 import type { SqlValue } from "./api.ts";
 
-/** The most that one statement returns. The limit on bytes also holds for each value and each row. */
+/** The most rows that one statement returns. */
 const rowCountMax = 100_000;
+/** The most bytes that one statement returns, and that a value or a row can have. */
 export const bytesMax: number = 32 * 1024 * 1024;
 
 type Row = Record<string, SqlValue>;
