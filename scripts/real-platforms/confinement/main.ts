@@ -6,7 +6,8 @@ import { baseImage, writeImage } from "../images.ts";
 import { demandRoot, runConfined } from "../namespaces.ts";
 import { until } from "../until.ts";
 
-// Checks that the namespaces of the real platforms keep their conditions, and that the base image works.
+// Checks that the namespaces of the real platforms keep their conditions, that the base image works, and that
+// a replica of a database needs no folder but its own.
 
 const module = new URL("inside.ts", import.meta.url);
 
@@ -16,6 +17,16 @@ async function tryInside(processes: ProcessGroup): Promise<Verdict> {
   process.env["SECRET_OF_THE_CALLER"] = "1";
   const lines: string[] = [];
   const ok = await runConfined(processes, { module, folder, print: (line) => lines.push(line) });
+  return { ok, details: lines.join("\n") };
+}
+
+async function tryReadOnly(processes: ProcessGroup): Promise<Verdict> {
+  const lines: string[] = [];
+  const ok = await runConfined(processes, {
+    module: new URL("read-only.ts", import.meta.url),
+    folder: processes.directory(),
+    print: (line) => lines.push(line),
+  });
   return { ok, details: lines.join("\n") };
 }
 
@@ -49,6 +60,7 @@ const [given] = process.argv.slice(2);
 if (given === undefined) {
   const stages = [
     { name: "conditions", run: () => ProcessGroup.with(tryInside) },
+    { name: "read-only", run: () => ProcessGroup.with(tryReadOnly) },
     { name: "killed", run: () => ProcessGroup.with(killCaller) },
   ];
   const tally = await runStages(stages, console.log);

@@ -24,6 +24,7 @@ import {
   killStorageLeader,
   moveToShipped,
   rollOut,
+  runSqlite,
   scaleToZeroAndBack,
 } from "./steps.ts";
 import type { Storage } from "./storage.ts";
@@ -152,6 +153,7 @@ const beginning: readonly Stage[] = [
 
 const steps: readonly Stage[] = [
   { name: "storage", run: storageFailure },
+  { name: "sqlite", run: () => forEach(groups, runSqlite) },
   { name: "rollouts", run: rollouts },
   {
     name: "two-deleted",

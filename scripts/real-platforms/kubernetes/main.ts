@@ -22,6 +22,7 @@ async function prepare(folder: string, scratch: string): Promise<void> {
   const tarballs = await pack(["."], join(scratch, "tarballs"));
   await newProject(project, [...tarballs, `@aws-sdk/client-s3@${clientVersion}`]);
   cpSync(join(root, "scripts/real-platforms/kubernetes/app.mjs"), join(project, "app.mjs"));
+  cpSync(join(root, "scripts/real-platforms/sqlite.mjs"), join(project, "sqlite.mjs"));
   mkdirSync(images);
 
   // The user's terminal takes Node.js and npm from this layer too.

@@ -59,6 +59,12 @@ export async function checkPods({ namespace, kind, app }: Group): Promise<void> 
   assert.doesNotMatch(await namespace.type(`kubectl logs -l app --tail -1`), /variable/);
 }
 
+/** Runs a database in a pod, which may write only to its volume. A member leaves the hidden folder alone. */
+export async function runSqlite({ namespace, kind, app }: Group): Promise<string> {
+  const program = "node /app/sqlite.mjs /data/.sqlite";
+  return (await namespace.type(`kubectl exec ${kind}/${app} -- ${program}`)).trim();
+}
+
 /** Kills the leader of the cluster's storage while objects are created, and checks that none is lost. */
 export async function killStorageLeader(storage: Storage, namespace: Namespace): Promise<void> {
   const created: string[] = [];
