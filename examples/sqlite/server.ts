@@ -26,7 +26,8 @@ const host = await startHost({
 const token = process.env["TOKEN"] ?? "";
 const access = ({ headers }: IncomingMessage) =>
   token !== "" && headers.authorization === `Bearer ${token}` && "admin";
-const handler = ledger.handler(host, { access });
+// The one caller of this example is the administrator of all tenants.
+const handler = ledger.handler(host, { access, allowsGroup: (identity) => identity === "admin" });
 
 const server = createServer((request, response) => {
   // The handler serves the tenants that exist, and this route signs one up.

@@ -89,6 +89,8 @@ export {
   decodeCall,
   decodeWatchedCalls,
   type SentCall,
+  progressEvents,
+  progressHeader,
   typedPaths,
   watchCountMax,
 } from "./api/typed.ts";

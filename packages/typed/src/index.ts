@@ -30,7 +30,14 @@ export {
   type StateChange,
 } from "./machine/replicated.ts";
 export { TypedRegistry } from "./machine/registry.ts";
-export { decodeTypedResult, type ErrorClass, errorClassesOf, valueOf } from "./machine/result.ts";
+export {
+  decodeTypedResult,
+  type ErrorClass,
+  encodeThrown,
+  errorClassesOf,
+  isThrown,
+  valueOf,
+} from "./machine/result.ts";
 export { stepNumberOf } from "./machine/step-records.ts";
 export { readImage, readSaved } from "./machine/snapshot.ts";
 export { decodeData } from "./values/decoder.ts";

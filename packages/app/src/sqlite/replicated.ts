@@ -12,8 +12,12 @@ import {
 } from "@quorate/typed";
 import { type WithHandler, withHandler } from "../typed/replicated.ts";
 import { SqliteError, type SqlReader, type SqlWriter } from "./api.ts";
+import { errcodeOf } from "./faults.ts";
 import { openSqliteMachine, stepOf } from "./machine.ts";
 import { checkedWordsOf } from "./text.ts";
+
+/** SQLite's result code for a constraint that has failed. */
+const failedConstraint = 19;
 
 /** The options of `replicatedSqlite`. Those that it shares with `replicated` mean the same. */
 export interface ReplicatedSqliteOptions<Commands, Queries> extends Pick<
@@ -89,7 +93,12 @@ export function replicatedSqlite<Commands, Queries = unknown>(
     given as ReplicatedOptions<object, unknown, unknown>,
     platform.isDevelopment,
   );
-  const definition = { ...common, steps: options.schema.map(stepOf) };
+  // Only a failed constraint is about the call. Other errors of SQLite are bugs, and may quote the data.
+  const isForClients = (error: Error): boolean =>
+    Object.getPrototypeOf(error) === SqliteError.prototype
+      ? ((errcodeOf(error) ?? 0) & 0xff) === failedConstraint
+      : common.isForClients(error);
+  const definition = { ...common, isForClients, steps: options.schema.map(stepOf) };
   return withHandler({
     ...callsOf<Commands, Queries>(definition, platform, sqliteFormats),
     openIn: (dir: string) => openSqliteMachine(dir, definition, platform),

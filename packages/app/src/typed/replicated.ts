@@ -18,8 +18,8 @@ export interface WithHandler<Commands, Queries> {
    * if an argument is wrong.
    *
    * Only functions that have an entry in `schemas` can be called. The schemas run first, and `access` then sees
-   * what the function would get. So anybody who reaches the handler can learn the names of those functions, and
-   * the complaints of their schemas. A request has at most 1 MiB, and its arguments at most 32 levels.
+   * what the function would get. Only a caller that `access` allows is told why its arguments are invalid.
+   * A request has at most 1 MiB, and its arguments at most 32 levels.
    */
   handler(source: HandlerSource, options: HandlerOptions<HandlerCall<Commands, Queries>>): Handler;
 }

@@ -133,7 +133,7 @@ test("access sees what the function would get, and a refusal leaves the log as i
     await expect(clientOf(token).left("a")).rejects.toThrow("see its log");
   }
   expect(errors).toEqual([
-    "a secret of the server",
+    expect.stringMatching(/^a secret of the server \(error \w+\)$/),
     expect.stringContaining("must return the identity"),
   ]);
   expect(group.replicas[0].status().last.index).toBe(index);
@@ -284,7 +284,11 @@ longTest("a host serves its groups that have this definition, and no others", as
     groups: (name) => ({ stateMachine: name === "other" ? nextStock : stock }),
     limits: smallBuffers,
   });
-  const handler = stock.handler(host, { access: (_, { group }) => group !== "private" && "ann" });
+  const handler = stock.handler(host, {
+    access: (_) => "ann",
+    allowsGroup: (_, group) => group !== "private",
+  });
+  expect(() => stock.handler(host, { access: byToken })).toThrow("needs the option allowsGroup");
   const url = await listen((...both) => void handler(...both));
   const shopOf = (group: string) => connect<typeof stock>(url, { group, timeoutMs: 60_000 });
   for (const name of ["Café +&", "b", "other", "private"]) {

@@ -17,6 +17,16 @@ export const typedPaths = {
   watch: "/v1/watch",
 } as const;
 
+/**
+ * The names of two events without an id, and with the data `{}`. A query may block its server's event loop, and would
+ * block the next server too. So `begun` says that queries are about to run, and that silence is no reason to leave,
+ * until `idle`. In a batch, `begun` has the place of its request as its id, and the answer ends it.
+ */
+export const progressEvents = { begun: "begun", idle: "idle" } as const;
+
+/** The header with which a client asks for those events, which clients of 0.11.0 do not expect. */
+export const progressHeader = "x-quorate-progress";
+
 /** How many live queries one stream can have. */
 export const watchCountMax = 256;
 

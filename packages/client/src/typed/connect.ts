@@ -32,7 +32,7 @@ export interface ConnectOptions {
    * @default none, as for a login by cookie on the same origin
    */
   readonly token?: string | undefined;
-  /** The name of the group, if the handler serves a host. */
+  /** The name of the group, if the handler serves many. */
   readonly group?: string | undefined;
   /**
    * The option `errors` of the definition, so that `instanceof` works for those classes.
@@ -139,6 +139,8 @@ class TypedClient {
     if (!Array.isArray(endpoints) || endpoints.length === 0) {
       refuse("endpoints must be a list of URLs");
     }
+    const unknown = unknownIn(options, "connect");
+    if (unknown !== undefined) refuse(unknown);
     const { token, group, timeoutMs = defaultCallTimeoutMs, fetch: send = fetch } = options;
     if (token !== undefined && !(typeof token === "string" && /^[\x21-\x7e]+$/.test(token))) {
       refuse("token must consist of visible ASCII characters");
@@ -168,8 +170,7 @@ class TypedClient {
   }
 
   async call(name: string, args: readonly unknown[], options: RemoteCallOptions): Promise<unknown> {
-    const refusal = checkCallOptions(options);
-    if (refusal !== undefined) throw refusal;
+    checkOptions(options, "with");
     const result = await this.#resultOf(name, args, options).catch((thrown: unknown) => {
       const error = raftErrorOf(thrown);
       if (options.signal?.aborted !== true || !(error instanceof RaftError)) throw error;
@@ -181,8 +182,7 @@ class TypedClient {
 
   async *watch(name: string, args: readonly unknown[], options: CallOptions): AsyncGenerator {
     if (options.signal?.aborted === true) return;
-    const refusal = checkCallOptions(options);
-    if (refusal !== undefined) throw refusal;
+    checkOptions(options, "watch");
     for await (const result of this.#watches.follow({ name, data: dataOf(name, args) }, options)) {
       yield valueOf(decodeTypedResult(result, this.#errors));
     }
@@ -225,6 +225,31 @@ class TypedClient {
     );
     return fromFields(reply, (fields) => fields.require("data", dataIn(fields)));
   }
+}
+
+/** The options that each function takes. Any other would be dropped, although its caller may rely on it. */
+const optionNames = {
+  connect: ["token", "group", "errors", "timeoutMs", "fetch"],
+  with: ["idempotencyKey", "signal", "timeoutMs"],
+  watch: ["signal", "timeoutMs"],
+};
+
+/** Says which of `options` the function `taker` does not have, if any. */
+function unknownIn(options: object, taker: keyof typeof optionNames): string | undefined {
+  const name = Object.keys(options).find((each) => !optionNames[taker].includes(each));
+  if (name === undefined) return undefined;
+  const remedy = optionNames.with.includes(name)
+    ? `give it to one call, as in client.with({ ${name} })`
+    : `there are ${optionNames[taker].join(", ")}`;
+  return `${taker} has no option ${shown(name)}: ${remedy}`;
+}
+
+/** Throws `invalid_argument`, or `aborted`. */
+function checkOptions(options: CallOptions, taker: "with" | "watch"): void {
+  const refusal = checkCallOptions(options);
+  if (refusal !== undefined) throw refusal;
+  const unknown = unknownIn(options, taker);
+  if (unknown !== undefined) throw new RaftError("invalid_argument", unknown);
 }
 
 /** Whatever has answered a request for a query, it has changed nothing. */

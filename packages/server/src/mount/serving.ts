@@ -89,7 +89,9 @@ export function checkBlindAccess(
   what: string,
 ): void {
   if (access.length > 0) return;
-  const subject = `unless its function access takes the request and checks a login, this ${what}`;
+  const subject =
+    "unless its function access checks a login, and declares a parameter to show that, " +
+    `as in access: (_request) => auth(), this ${what}`;
   checkHost(String(visit.headers[":authority"] ?? visit.headers.host ?? ""), visit.socket, subject);
 }
 

@@ -3,7 +3,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import { ApiError } from "@quorate/client";
 import { apiErrorOf, idempotencyOf, type SentCall, sessionTtlMs } from "@quorate/client/internal";
 import { hasCode, RaftError, shown } from "@quorate/core";
-import { type CallOptions, defaultCallTimeoutMs, innerOf, Scope } from "@quorate/runtime";
+import { type CallOptions, defaultCallTimeoutMs, innerOf, refuse, Scope } from "@quorate/runtime";
 import {
   argumentsOf,
   type Caller,
@@ -13,8 +13,25 @@ import {
 } from "@quorate/typed";
 import { hasSeal, ownKeyOf, sealWith } from "../http/own-writes.ts";
 import { undecided } from "../mount/serving.ts";
+import type { HiddenErrors } from "./hidden-errors.ts";
 import type { HandlerOptions, HandlerSource } from "./options.ts";
 import { decodeArguments } from "./values.ts";
+
+const unreadable = new TypeError(
+  "the arguments of this call are invalid, so access cannot read them",
+);
+/** What `access` gets in place of invalid arguments. Any use of it throws, so `access` cannot judge by them. */
+const invalidArguments: readonly unknown[] = new Proxy(
+  [],
+  new Proxy(
+    {},
+    {
+      get(): never {
+        throw unreadable;
+      },
+    },
+  ),
+);
 
 /** What `access` is told about a call. */
 export interface UntypedCall {
@@ -56,9 +73,11 @@ export interface Served {
  */
 export class RemoteCalls {
   readonly #served: Served;
+  readonly #hidden: HiddenErrors;
 
-  constructor(served: Served) {
+  constructor(served: Served, hidden: HiddenErrors) {
     this.#served = served;
+    this.#hidden = hidden;
   }
 
   /** Rejects with an `ApiError`, whose outcome is "not-applied". */
@@ -70,9 +89,19 @@ export class RemoteCalls {
       const kind = definition.commands.has(name) ? "command" : "query";
       const given = decodeArguments(asked.call);
       this.#checkCallable(name, given);
-      const args = await argumentsOf(definition, name, given, scope);
-      const call = { kind, name, args, group: asked.group } as const;
-      const identity = await scope.wait("access", this.#identityOf(asked.request, call));
+      const call = { kind, name, args: invalidArguments, group: asked.group } as const;
+      this.#checkGroupName(asked.group);
+      const args = await Promise.try(argumentsOf, definition, name, given, scope).catch(
+        async (error: unknown) => {
+          // What a schema says may be private, such as which names are taken.
+          await scope.wait("access", this.#identityOf(asked.request, call));
+          throw error;
+        },
+      );
+      const identity = await scope.wait(
+        "access",
+        this.#identityOf(asked.request, { ...call, args }),
+      );
       const finding = asked.found.getOrInsertComputed(asked.group, (group) =>
         this.#find(group, scope),
       );
@@ -80,7 +109,7 @@ export class RemoteCalls {
         await scope.wait("the group", finding),
       );
       await caller.steps.before(scope);
-      return { ...call, identity, caller, scope };
+      return { ...call, args, identity, caller, scope };
     } catch (error) {
       if (!hasCode(error, "group_not_found")) throw apiErrorOf(error, "read");
       throw new ApiError("group_not_found", `there is no group ${shown(asked.group)}`, {
@@ -95,10 +124,13 @@ export class RemoteCalls {
     const given = idempotencyOf(headers);
     const place = given?.kind === "command" ? given : undefined;
     if (call.kind === "query" && place !== undefined) throw needsNoSession();
-    if (call.kind === "query") return caller.answer(name, args, scope.left);
+    if (call.kind === "query") {
+      return this.#hidden.resultFor(name, await caller.answer(name, args, scope.left));
+    }
     if (place !== undefined) await this.#checkSeal(call, place.session, headers);
     const key = given?.kind === "once" ? ownKeyOf(identity, given.key) : undefined;
-    return (await caller.propose(name, args, { key, place, isRemote: true }, scope)).result;
+    const { result } = await caller.propose(name, args, { key, place, isRemote: true }, scope);
+    return this.#hidden.resultFor(name, result);
   }
 
   /** Opens a session for the identity of `call`. */
@@ -110,9 +142,23 @@ export class RemoteCalls {
   }
 
   /** Follows the results of a query, for as long as the replica has a leader. */
-  follow({ kind, name, args, caller, scope }: Admitted): AsyncIterable<LiveAnswer> {
-    if (kind === "query") return caller.follow(name, args, { ...scope.left, needsLeader: true });
-    throw new ApiError("invalid_argument", `${name} is a command, and only a query can be watched`);
+  async *follow({ kind, name, args, caller, scope }: Admitted): AsyncIterable<LiveAnswer> {
+    if (kind !== "query") {
+      throw new ApiError(
+        "invalid_argument",
+        `${name} is a command, and only a query can be watched`,
+      );
+    }
+    for await (const answer of caller.follow(name, args, { ...scope.left, needsLeader: true })) {
+      yield { ...answer, bytes: this.#hidden.resultFor(name, answer.bytes) };
+    }
+  }
+
+  /** Only a handler with `allowsGroup` serves many groups. */
+  #checkGroupName(group: string): void {
+    if ((group === "") === (this.#served.options.allowsGroup === undefined)) return;
+    const remedy = group === "" ? "many groups, so name a group" : "one replica, so name no group";
+    throw new ApiError("invalid_argument", `this handler serves ${remedy}`);
   }
 
   #checkCallable(name: string, args: readonly unknown[]): void {
@@ -137,17 +183,21 @@ export class RemoteCalls {
   }
 
   async #identityOf(request: unknown, call: UntypedCall): Promise<string> {
+    const { access, allowsGroup } = this.#served.options;
     try {
-      const identity: unknown = await this.#served.options.access(request, call);
+      const identity: unknown = await access(request, call);
       if (typeof identity === "string" && identity !== "" && identity.isWellFormed()) {
-        return identity;
-      }
-      if (identity) {
-        const rule = "access must return the identity of the caller as a string, or undefined";
-        throw new RaftError("invalid_options", `${rule}: got ${shown(identity)}`);
+        const isAllowed: unknown =
+          allowsGroup === undefined || (await allowsGroup(identity, call.group));
+        if (isAllowed === true) return identity;
+        if (isAllowed) refuse(`allowsGroup must return true or false: got ${shown(isAllowed)}`);
+      } else if (identity) {
+        refuse(
+          `access must return the identity of the caller as a string, or undefined: got ${shown(identity)}`,
+        );
       }
     } catch (cause) {
-      throw undecided(cause);
+      if (cause !== unreadable) throw undecided(cause);
     }
     throw new ApiError(
       "permission_denied",
@@ -158,13 +208,7 @@ export class RemoteCalls {
   async #find(group: string, scope: Scope): Promise<ReplicatedReplica> {
     const { source, replicated } = this.#served;
     if (typeof source === "function") return source(group);
-    if ("propose" in source) {
-      if (group === "") return source;
-      throw new ApiError("invalid_argument", "this handler serves one replica, so name no group");
-    }
-    if (group === "") {
-      throw new ApiError("invalid_argument", "this handler serves a host, so name a group");
-    }
+    if ("propose" in source) return source;
     const replica = await source.replica(group, scope.left);
     // The functions of another definition would get arguments that their own schemas have not seen.
     if (innerOf(replica).givenMachine === replicated) return replica;

@@ -3,7 +3,6 @@ import type { IncomingHttpHeaders } from "node:http";
 import { PassThrough, type Readable } from "node:stream";
 import { ApiError } from "@quorate/client";
 import {
-  apiErrorOf,
   batchPath,
   decodeBatch,
   decodeCall,
@@ -25,6 +24,7 @@ import { type NodeRequest, type NodeResponse, serveNode, serveWeb } from "../mou
 import { bodyOf, checkBlindAccess, checkSameOrigin, forAWhile, whole } from "../mount/serving.ts";
 import type { Visit, VisitAnswer } from "../mount/visit.ts";
 import { type Asked, RemoteCalls, type Served } from "./calls.ts";
+import { HiddenErrors } from "./hidden-errors.ts";
 import { LiveStreams } from "./streams.ts";
 import { bodyBytesMax, resultFor } from "./values.ts";
 
@@ -46,14 +46,16 @@ type Shared = Pick<Asked, "request" | "found" | "signal">;
 export class TypedHandler {
   readonly #served: Served;
   readonly #warn: Warn;
+  readonly #hidden: HiddenErrors;
   readonly #calls: RemoteCalls;
   readonly #streams: LiveStreams;
 
   constructor(served: Served) {
     this.#served = served;
     this.#warn = warnThrough(served.options.onError);
-    this.#calls = new RemoteCalls(served);
-    this.#streams = new LiveStreams(this.#warn);
+    this.#hidden = new HiddenErrors(served.replicated.servable.definition, this.#warn);
+    this.#calls = new RemoteCalls(served, this.#hidden);
+    this.#streams = new LiveStreams(this.#hidden);
   }
 
   serveNode(request: NodeRequest, response: NodeResponse): Promise<void> {
@@ -67,11 +69,16 @@ export class TypedHandler {
   readonly #answer = async (visit: Visit): Promise<VisitAnswer> => {
     const { origin = "" } = visit.headers;
     const isListed = this.#served.options.origins?.includes(origin) === true;
-    const answer = await this.#route(visit, isListed).catch((thrown: unknown) => {
-      const error = apiErrorOf(thrown, "write");
-      if (error.code === "internal" && !visit.signal.aborted) this.#warn(error.cause);
-      return whole(errorAnswer(error));
-    });
+    const answer = await this.#route(visit, isListed).catch((thrown: unknown) =>
+      // A request that is cut short fails too, through no fault of the server's.
+      whole(
+        errorAnswer(
+          visit.signal.aborted
+            ? new ApiError("aborted", "the client has left")
+            : this.#hidden.errorFor(thrown, "write"),
+        ),
+      ),
+    );
     const allowance = {
       "access-control-allow-origin": origin,
       "access-control-allow-credentials": "true",
@@ -119,9 +126,10 @@ export class TypedHandler {
     const events = new PassThrough();
     serveBatch(decodeBatch(body), events, {
       answer: (request, timeoutMs) => this.#call(request, shared, timeoutMs),
+      explain: (error) => this.#hidden.errorFor(error, "write"),
       // The client's window limits its commands, whose results have a limit too.
       mayBeLarge: ({ headers }) => !("x-quorate-session" in headers),
-    }).catch((error: unknown) => this.#warn(error instanceof ApiError ? error.cause : error));
+    }).catch((error: unknown) => error instanceof ApiError || this.#warn(error));
     return events;
   }
 

@@ -7,7 +7,8 @@ import type { ArgumentsOf, ReplicatedReplica } from "@quorate/typed";
 
 /**
  * What a handler serves: a replica, or the groups of a host whose state machine is the handler's definition. A
- * function gets the client's option `group`, and can for example choose a shard by it.
+ * function gets the client's option `group`, and can for example choose a shard by it. A host, and a function that
+ * uses that name, need the option `allowsGroup`.
  */
 export type HandlerSource =
   | ReplicatedReplica
@@ -18,7 +19,7 @@ type CallsOf<Functions, Kind> = {
   readonly [Name in keyof Functions]: {
     readonly kind: Kind;
     readonly name: Name;
-    /** The arguments, as the schemas have returned them. */
+    /** The arguments, as the schemas have returned them. If they are invalid, reading one throws, which refuses the call. */
     readonly args: ArgumentsOf<Functions[Name]>;
     /** The group that the client has named, or an empty string. */
     readonly group: string;
@@ -45,6 +46,15 @@ export interface HandlerOptions<Call> {
    */
   readonly access: (request: Untyped, call: Call) => Identity | PromiseLike<Identity>;
   /**
+   * Decides whether the caller to whom `access` has given `identity` may use `group`. With this option, every
+   * call must name a group, and without it, none may.
+   *
+   * @default the handler serves one group. A host, and a function that declares a parameter, are refused
+   */
+  readonly allowsGroup?:
+    | ((identity: string, group: string) => boolean | PromiseLike<boolean>)
+    | undefined;
+  /**
    * The other origins whose pages may call the handler, with their cookies, such as `https://shop.example.com`.
    *
    * @default browsers may call only from the handler's own origin
@@ -57,7 +67,9 @@ export interface HandlerOptions<Call> {
    */
   readonly allowsMigrations?: boolean | undefined;
   /**
-   * Receives the error if `access` or a schema throws, and any unexpected error.
+   * Receives each error that is hidden from a client, as the `cause` of one whose message ends with an id. The
+   * client gets that id too. Hidden are the faults of the server, what `access` or a schema throws, and what a
+   * function throws, unless that is a failed constraint, or its class is your own and is listed in `errors`.
    *
    * @default errors are printed on standard error
    */
@@ -72,7 +84,7 @@ export interface Handler {
   readonly fetch: (request: Request) => Promise<Response>;
 }
 
-const optionNames = ["access", "origins", "allowsMigrations", "onError"];
+const optionNames = ["access", "allowsGroup", "origins", "allowsMigrations", "onError"];
 
 /** Throws `invalid_options` unless the arguments of `handler`, which may come from JavaScript, are right. */
 export function checkHandler(source: HandlerSource, options: HandlerOptions<never>): void {
@@ -91,7 +103,17 @@ export function checkHandler(source: HandlerSource, options: HandlerOptions<neve
   if (unknown !== undefined) {
     refuse(`unknown option ${shown(unknown)}: there are ${optionNames.join(", ")}`);
   }
-  const { origins = [], allowsMigrations = false } = options;
+  const { origins = [], allowsMigrations = false, allowsGroup } = options;
+  const servesMany = typeof source === "function" ? source.length > 0 : !("propose" in source);
+  if ((servesMany || allowsGroup !== undefined) && typeof allowsGroup !== "function") {
+    refuse(
+      "a handler for many groups needs the option allowsGroup, which says who may use which group: " +
+        "for example (identity, group) => identity === group, or () => true if every caller may use all",
+    );
+  }
+  if (allowsGroup !== undefined && typeof source !== "function" && !servesMany) {
+    refuse("this handler serves one replica, so it cannot have the option allowsGroup");
+  }
   checkFlag("allowsMigrations", allowsMigrations);
   if (!Array.isArray(origins)) refuse(`origins must be a list: got ${shown(origins)}`);
   for (const origin of options.origins ?? []) {

@@ -1,9 +1,9 @@
 import { PassThrough, type Readable } from "node:stream";
 import { ApiError } from "@quorate/client";
 import { apiErrorOf, endEvent, RequestSignal, type SentCall } from "@quorate/client/internal";
-import type { Warn } from "@quorate/node";
 import type { LiveAnswer } from "@quorate/typed";
 import { endStream, isOpen, sendEvents } from "../http/event-stream.ts";
+import type { HiddenErrors } from "./hidden-errors.ts";
 import { resultFor } from "./values.ts";
 
 /** How many live queries one handler serves at a time. */
@@ -21,11 +21,11 @@ type Follow = (call: SentCall, signal: RequestSignal) => Promise<AsyncIterable<L
  * an id ends that query, and one without an id ends the stream.
  */
 export class LiveStreams {
-  readonly #warn: Warn;
+  readonly #hidden: HiddenErrors;
   #queryCount = 0;
 
-  constructor(warn: Warn) {
-    this.#warn = warn;
+  constructor(hidden: HiddenErrors) {
+    this.#hidden = hidden;
   }
 
   /** Resolves once each of `calls` has its first event. Rejects if this server cannot serve them now. */
@@ -49,9 +49,8 @@ export class LiveStreams {
           await sendEvents(events, `id: ${id}\ndata: ${resultFor(call, bytes).json}\n\n`);
         }
       } catch (thrown) {
-        const error = apiErrorOf(thrown, "read");
+        const error = this.#hidden.errorFor(thrown, "read");
         if (ofServer.has(error.status)) throw error;
-        if (error.code === "internal") this.#warn(error.cause);
         onBegun();
         await sendEvents(events, endEvent(error, String(id)));
       }

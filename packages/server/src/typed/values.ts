@@ -11,6 +11,13 @@ const depthMax = 32;
 /** An object that occurs twice is sent once. Written out, the arguments may be this many times as large. */
 const growthMax = 16;
 
+/**
+ * V8 needs quadratic time for numeric keys that have one hash. It hashes only the low 64 bits of a bigint, so this
+ * many keys of a call may share those. Keys can also be chosen to collide, which only the time can show: this is
+ * many times what the largest body takes, in milliseconds of the processor.
+ */
+const collisions = { countMax: 256, msMax: 250 };
+
 /** The arguments of `call`, within the limits. Throws `invalid_argument` or `too_large`. */
 export function decodeArguments({ args: sent }: SentCall): readonly unknown[] {
   const args = sent instanceof Uint8Array ? decoded(sent) : sent;
@@ -38,10 +45,34 @@ function lengthOf(value: unknown): number {
 
 function decoded(bytes: Uint8Array): unknown {
   try {
-    return decodeData(bytes);
+    return decodeData(bytes, 0, newKeyCheck());
   } catch (cause) {
+    if (cause instanceof ApiError) throw cause;
     throw new ApiError("invalid_argument", `the arguments cannot be read: ${messageOf(cause)}`);
   }
+}
+
+/** Returns a function for each key in the arguments of one call, which throws `too_large` if too many collide. */
+function newKeyCheck(): (key: unknown) => void {
+  const counts = new Map<string, number>();
+  let [keyCount, began]: [number, NodeJS.CpuUsage | undefined] = [0, undefined];
+  return (key) => {
+    if (typeof key !== "bigint" && typeof key !== "number") return;
+    let isTooMuch =
+      ++keyCount % 256 === 0 &&
+      process.cpuUsage((began ??= process.cpuUsage())).user > 1000 * collisions.msMax;
+    if (typeof key === "bigint" && BigInt.asIntN(65, key) !== key) {
+      const low = String(BigInt.asUintN(64, key));
+      counts.set(low, (counts.get(low) ?? 0) + 1);
+      isTooMuch ||= (counts.get(low) ?? 0) > collisions.countMax;
+    }
+    if (isTooMuch) {
+      throw new ApiError(
+        "too_large",
+        "too many keys of a Map or a Set have the same hash: send them as strings, or in an array",
+      );
+    }
+  };
 }
 
 /** The result in `bytes`, in the form in which `call` was sent: the status of an answer, and its body. */

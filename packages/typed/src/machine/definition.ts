@@ -1,7 +1,7 @@
 import { ignoreError, isOn, isSafe, messageOf, shownForNumber } from "@quorate/core";
 import { type ArgumentSchema, type Clock, refuse } from "@quorate/runtime";
 import { copyOf, isObject, kindOf } from "../values/plain.ts";
-import { type ErrorClass, errorClassesOf } from "./result.ts";
+import { type ErrorClass, errorClassesOf, hasOwnClass } from "./result.ts";
 
 /** Functions by name, each of which takes the state followed by its own arguments. */
 export type StateFunctions<State> = Readonly<
@@ -68,7 +68,8 @@ export interface ReplicatedOptions<State extends object, Commands, Queries> {
    */
   readonly queries?: (Queries & StateFunctions<NotInferred<State>>) | undefined;
   /**
-   * Your own classes of the errors that commands throw, so that `instanceof` works for the caller.
+   * Your own classes of the errors that commands throw, so that `instanceof` works for the caller. Remote
+   * clients get only errors of these classes, and an id in place of any other.
    *
    * The caller gets a copy of the error, of the nearest class that is listed or built in. The copy has the
    * `name`, 300 characters of the `message`, and up to 1 KiB of enumerable fields that are plain data. No
@@ -155,6 +156,8 @@ export interface Definition {
   readonly commands: ReadonlyMap<string, StateFunction>;
   readonly queries: ReadonlyMap<string, StateFunction>;
   readonly errors: ReadonlyMap<string, ErrorClass>;
+  /** Whether remote clients may see `error`, which has the nearest of those classes. */
+  readonly isForClients: (error: Error) => boolean;
   readonly schemas: ReadonlyMap<string, readonly ArgumentSchema[]>;
   readonly frees: ReadonlySet<string>;
   readonly migrations: ReadonlySet<string>;
@@ -204,6 +207,7 @@ export function definitionOf<State extends object, Commands, Queries>(
     commands,
     queries,
     errors,
+    isForClients: hasOwnClass,
     schemas,
     frees,
     migrations,

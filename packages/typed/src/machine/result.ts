@@ -6,11 +6,19 @@ import { fieldOf, isObject, itemsOf } from "../values/plain.ts";
 /** A class of errors. */
 export type ErrorClass = abstract new (...args: never[]) => Error;
 
+const builtIn = { Error, RangeError, ReferenceError, SyntaxError, TypeError, URIError };
+
+/** Whether `error`, which was decoded from a result, has a class of the program's own. */
+export function hasOwnClass(error: Error): boolean {
+  const prototype: unknown = Object.getPrototypeOf(error);
+  const others = [...Object.values(builtIn), AggregateError, EvalError, RaftError];
+  return others.every((kind) => kind.prototype !== prototype);
+}
+
 /** The built-in classes of errors and a program's own, by name. Throws `invalid_options`. */
 export function errorClassesOf(
   own: Readonly<Record<string, ErrorClass>> | undefined,
 ): ReadonlyMap<string, ErrorClass> {
-  const builtIn = { Error, RangeError, ReferenceError, SyntaxError, TypeError, URIError };
   const classes = new Map(Object.entries<ErrorClass>({ ...builtIn, ...own }));
   for (const [name, kind] of classes) {
     if (kind === Error || kind?.prototype instanceof Error) continue;
@@ -92,10 +100,16 @@ function padded(parts: readonly unknown[]): Uint8Array {
   return encode(first, first < 0x80 ? 1 : 0);
 }
 
+/** Whether `result` says that its function has thrown, without decoding what the function has returned. */
+export function isThrown(result: Uint8Array): boolean {
+  // The kind follows the tag of the list, its length and the tag of an integer.
+  return result[3] !== kinds.returned;
+}
+
 /** Returns what was returned, or throws what was thrown. */
-export function valueOf({ isThrown, value }: TypedResult): unknown {
-  if (isThrown) throw value;
-  return value;
+export function valueOf(result: TypedResult): unknown {
+  if (result.isThrown) throw result.value;
+  return result.value;
 }
 
 /**

@@ -5,9 +5,12 @@ import { readAscii } from "./ascii.ts";
 import { dateAt, emptyOf, isObject, type Kind, put } from "./plain.ts";
 import { tags } from "./tags.ts";
 
-/** The value that `bytes` encode from `start` on. It shares no memory with them. Throws `malformed`. */
-export function decodeData(bytes: Uint8Array, start = 0): unknown {
-  const decoder = new DataDecoder();
+/**
+ * The value that `bytes` encode from `start` on. It shares no memory with them. Throws `malformed`.
+ * `onKey` gets each key and each item of a set before it is added, and may throw.
+ */
+export function decodeData(bytes: Uint8Array, start = 0, onKey?: (key: unknown) => void): unknown {
+  const decoder = new DataDecoder(onKey);
   decoder.add(bytes, start);
   return decoder.end();
 }
@@ -32,6 +35,11 @@ export class DataDecoder {
   #key: unknown;
   #bytes: Uint8Array = nothing;
   #at = 0;
+  readonly #onKey: ((key: unknown) => void) | undefined;
+
+  constructor(onKey?: (key: unknown) => void) {
+    this.#onKey = onKey;
+  }
 
   /** Reads the next block, from `start` on. */
   add(block: Uint8Array, start = 0): void {
@@ -65,8 +73,11 @@ export class DataDecoder {
     if (Array.isArray(target)) target.push(value);
     else if (isSecond && !(target instanceof Set)) put(target, this.#key, value);
     else if (isObject(value)) throw malformed("has an object as a key");
-    else if (target instanceof Set) target.add(value);
-    else this.#key = value;
+    else {
+      this.#onKey?.(value);
+      if (target instanceof Set) target.add(value);
+      else this.#key = value;
+    }
   }
 
   #value(): unknown {
