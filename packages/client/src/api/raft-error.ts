@@ -35,6 +35,10 @@ function translate(cause: ApiError): RaftError {
     const advice = `${message}: the node is too old for this call, so upgrade it`;
     return new RaftError("unsupported_version", advice, { outcome, cause });
   }
+  // Other software has refused the request as such, and would do so again.
+  if (code === "bad_answer" && cause.status === 400) {
+    return new RaftError("invalid_argument", message, { outcome, cause });
+  }
   const known = isErrorCode(code) ? code : codes.get(code);
   const fallback = outcome === "unknown" ? "deadline_exceeded" : "unavailable";
   return errorOfPeer(known ?? fallback, message, { outcome, cause });

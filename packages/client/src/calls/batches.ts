@@ -2,7 +2,8 @@ import { whenAborted } from "@quorate/runtime";
 import { batchCountMax, batchPath, decodeBatchedAnswer, encodeBatch } from "../api/batch.ts";
 import { eventsIn } from "../api/event-parser.ts";
 import { RequestSignal } from "../api/request-signal.ts";
-import { bodyBytesUsual, lacksResource, OldServers, resultBytesMax } from "./request.ts";
+import { progressEvents, progressHeader } from "../api/typed.ts";
+import { lacksResource, OldServers, resultBytesMax } from "./request.ts";
 import { Timeout } from "./timeout.ts";
 import {
   type Exchange,
@@ -24,13 +25,19 @@ const batchMsMax = 2 ** 31 - 1;
 /**
  * Sends any number of requests over a few connections. A request that finds a free one leaves at once, as it
  * is. Those that have to wait leave together, as one batch.
+ *
+ * A request with `progressHeader` always leaves as a batch, in whose stream the server can say that it has begun.
+ * From then on, that request is never overdue.
  */
 export class Batches {
   readonly #transport: Transport;
+  readonly #bytesMax: number;
   readonly #queues = new Map<string, Queue>();
 
-  constructor(transport: Transport) {
+  /** A batch has at most about `bytesMax`, and less for an endpoint that has refused one as too large. */
+  constructor(transport: Transport, bytesMax: number) {
     this.#transport = transport;
+    this.#bytesMax = bytesMax;
   }
 
   /** As `exchange`, but `timeoutMs` includes the wait for a connection. */
@@ -39,7 +46,7 @@ export class Batches {
     const name = `${lane} ${endpoint.origin}`;
     let queue = this.#queues.get(name);
     if (queue === undefined) {
-      queue = new Queue(this.#transport, endpoint, lane);
+      queue = new Queue(this.#transport, endpoint, lane, this.#bytesMax);
       this.#queues.set(name, queue);
     }
     return queue.send(call);
@@ -56,6 +63,7 @@ class Waiting {
   isOver = false;
   /** Called when it is over. */
   onEnd: (isAnswered: boolean) => void;
+  readonly #overdue: Timeout | undefined;
   #settle: (result: Reply | ExchangeError) => void = () => {};
 
   constructor(call: Exchange, onEnd: () => void) {
@@ -63,16 +71,18 @@ class Waiting {
     const giveUp = (reason: string) => () => this.end(new ExchangeError(reason, this.isSent));
     this.call = call;
     this.onEnd = onEnd;
-    const timeouts = [new Timeout(wholeMs, giveUp(`no answer within ${Math.round(wholeMs)} ms`))];
+    const timeout = new Timeout(wholeMs, giveUp(`no answer within ${Math.round(wholeMs)} ms`));
     if (timeoutMs < wholeMs) {
-      timeouts.push(
-        new Timeout(timeoutMs, onOverdue ?? giveUp(`no answer within ${Math.round(timeoutMs)} ms`)),
+      this.#overdue = new Timeout(
+        timeoutMs,
+        onOverdue ?? giveUp(`no answer within ${Math.round(timeoutMs)} ms`),
       );
     }
     const unlisten = signal && whenAborted(signal, giveUp("aborted by the caller"));
     this.reply = new Promise((resolve, reject) => {
       this.#settle = (result) => {
-        for (const timeout of timeouts) timeout.cancel();
+        timeout.cancel();
+        this.#overdue?.cancel();
         unlisten?.();
         if (result instanceof ExchangeError) reject(result);
         else resolve(result);
@@ -92,6 +102,11 @@ class Waiting {
     return headers;
   }
 
+  /** The server has begun to run it. */
+  onBegun(): void {
+    this.#overdue?.cancel();
+  }
+
   end(result: Reply | ExchangeError): void {
     if (this.isOver) return;
     this.isOver = true;
@@ -107,10 +122,12 @@ class Queue {
   readonly #lane: Lane;
   readonly #waiting = new Set<Waiting>();
   readonly #oldServers = new OldServers();
+  #bytesMax: number;
   #busyCount = 0;
   #timeout: Timeout | undefined;
 
-  constructor(transport: Transport, endpoint: URL, lane: Lane) {
+  constructor(transport: Transport, endpoint: URL, lane: Lane, bytesMax: number) {
+    this.#bytesMax = bytesMax;
     this.#transport = transport;
     this.#endpoint = endpoint;
     this.#lane = lane;
@@ -118,7 +135,7 @@ class Queue {
 
   send(call: Exchange): Promise<Reply> {
     const isFree = this.#busyCount < connectionCountUsual || this.#oldServers.areKnown;
-    if (isFree || call.signal?.aborted === true) {
+    if ((isFree && !this.#needsBatch(call)) || call.signal?.aborted === true) {
       return this.#occupy(this.#transport.exchange(call));
     }
     const request: Waiting = new Waiting(call, () => {
@@ -126,8 +143,17 @@ class Queue {
       this.#keepTime();
     });
     this.#waiting.add(request);
-    this.#keepTime();
+    this.#flush();
     return request.reply;
+  }
+
+  /** A call that is too large for a batch goes without one, since the batch's own bytes might get it refused. */
+  #needsBatch(call: Exchange): boolean {
+    return (
+      call.headers?.[progressHeader] !== undefined &&
+      bytesOf(call) <= this.#bytesMax &&
+      !this.#oldServers.areKnown
+    );
   }
 
   async #occupy<T>(work: Promise<T>): Promise<T> {
@@ -167,8 +193,8 @@ class Queue {
     const taken: Waiting[] = [];
     let bytes = 0;
     for (const request of this.#waiting) {
-      bytes += 256 + request.call.path.length + (request.call.body?.length ?? 0);
-      if (taken.length === batchCountMax || (taken.length > 0 && bytes > bodyBytesUsual)) break;
+      bytes += bytesOf(request.call);
+      if (taken.length === batchCountMax || (taken.length > 0 && bytes > this.#bytesMax)) break;
       taken.push(request);
       this.#waiting.delete(request);
     }
@@ -191,8 +217,9 @@ class Queue {
     }
     try {
       const [first, second] = requests;
-      if (first === undefined || second !== undefined) await this.#batch(requests, unwanted);
-      else {
+      if (first === undefined || second !== undefined || this.#needsBatch(first.call)) {
+        await this.#batch(requests, unwanted);
+      } else {
         const { call, headers } = first;
         const rest = { timeoutMs: batchMsMax, wholeMs: undefined, signal: unwanted };
         first.end(await this.#transport.exchange({ ...call, headers, ...rest }));
@@ -224,10 +251,14 @@ class Queue {
     const { stream } = reply;
     if (lacksResource(reply.status)) {
       this.#oldServers.note();
-      for (const request of requests) {
-        if (!request.isOver) void this.#occupy(this.#carry([request]));
-      }
-      return;
+      return this.#resend(requests.map((request) => [request]));
+    }
+    if (reply.status === 413) {
+      // A proxy or a body parser has a lower limit, which each of the requests may meet by itself.
+      const bytes = requests.reduce((sum, { call }) => sum + bytesOf(call), 0);
+      this.#bytesMax = Math.min(this.#bytesMax, bytes / 2);
+      const half = Math.ceil(requests.length / 2);
+      return this.#resend([requests.slice(0, half), requests.slice(half)]);
     }
     if (stream === undefined) {
       for (const request of requests) request.end({ ...reply, method: request.call.method });
@@ -236,7 +267,9 @@ class Queue {
     if (signal.aborted) stream.destroy();
     else whenAborted(signal, () => stream.destroy());
     for await (const events of eventsIn(stream, resultBytesMax)) {
-      for (const { data } of events) {
+      for (const { name, id, data } of events) {
+        if (name === progressEvents.begun) requests[Number(id)]?.onBegun();
+        if (name !== "message") continue;
         const { status, isReplay, json, ...answer } = decodeBatchedAnswer(data);
         const request = requests[answer.request];
         const headers = isReplay ? { "x-quorate-replayed": "true" } : {};
@@ -247,4 +280,17 @@ class Queue {
       throw new ExchangeError("an answer is missing", true);
     }
   }
+
+  /** Sends each of `parts` over a connection of its own, after the server has refused them as one batch. */
+  #resend(parts: readonly (readonly Waiting[])[]): void {
+    for (const part of parts) {
+      const left = part.filter(({ isOver }) => !isOver);
+      if (left.length > 0) void this.#occupy(this.#carry(left));
+    }
+  }
+}
+
+/** Roughly how many bytes `call` takes in a batch. */
+function bytesOf({ path, body }: Exchange): number {
+  return 256 + path.length + (body?.length ?? 0);
 }

@@ -142,13 +142,33 @@ export function indexIn({ headers }: Pick<Reply, "headers">): LogIndex | undefin
 
 /**
  * Decodes the error in an answer. An answer that is not from a server of this kind becomes
- * `bad_answer`.
+ * `bad_answer`, unless its status has a meaning that a code has too.
  */
 export function decodeRefusal(reply: Reply): ApiError {
   const refusal = decodeJson(utf8.decode(reply.body), "the body", refusalAnswer, () => undefined);
-  if (refusal === undefined) return badAnswer(reply);
+  if (refusal === undefined) return foreignRefusal(reply);
   const { code, message, ...details } = refusal;
   return new ApiError(code, message, { status: reply.status, ...details });
+}
+
+/** What the statuses of a proxy or of middleware mean, with what to do about them. */
+const foreignStatuses = new Map<number, readonly [ApiErrorCode, string]>([
+  [401, ["unauthenticated", "log in again"]],
+  [403, ["permission_denied", "it does not allow this caller"]],
+  [413, ["too_large", "raise its limit on the size of a body"]],
+  [429, ["busy", "it limits the rate of requests"]],
+]);
+
+function foreignRefusal(reply: Reply): ApiError {
+  const { status } = reply;
+  // With 408 and 499, a proxy gives up a request that it may have passed on.
+  if (status < 400 || status >= 499 || status === 408) return badAnswer(reply);
+  const [code, remedy] = foreignStatuses.get(status) ?? ["bad_answer", "check the URL"];
+  const message = `other software has refused the request with status ${status}: ${remedy}`;
+  return new ApiError(code, message, {
+    outcome: "not-applied",
+    status: code === "bad_answer" ? 400 : status,
+  });
 }
 
 /**

@@ -120,12 +120,15 @@ export class EndpointChoice {
   /** The first of `endpoints` that answers in time that it can serve. */
   async #first(endpoints: readonly URL[], path: string): Promise<Choice> {
     const reasons: string[] = [];
+    /** One that is behind a login, which has refused the question. Its refusal of the call says more than a timeout. */
+    let guarded: URL | undefined;
     try {
       const endpoint = await Promise.any(
         endpoints.map(async (candidate) => {
           const probe = this.#probe(candidate, path).catch(ignoreError);
           const verdict = await networkScope().within(searchMs, probe);
           if (verdict === "serves") return candidate;
+          if (verdict?.status === 401 || verdict?.status === 403) guarded ??= candidate;
           const { reason } = verdict ?? { reason: `no answer within ${Math.round(searchMs)} ms` };
           reasons.push(`${candidate.origin}: ${reason}`);
           throw new ExchangeError(reason, false);
@@ -134,6 +137,7 @@ export class EndpointChoice {
       return { endpoint };
     } catch (error) {
       ignoreError(error);
+      if (guarded !== undefined) return { endpoint: guarded };
       return { endpoint: undefined, reason: `no node can serve: ${reasons.join("; ")}` };
     }
   }
@@ -151,7 +155,7 @@ export class EndpointChoice {
       const times = { timeoutMs: probeTimeoutMs, wholeMs: probeWholeMs };
       const call = { endpoint, method: "GET", path, lane: "probe", ...times } as const;
       const { status } = await this.#transport.exchange(call);
-      if (status !== 200) return { reason: `answered ${status}` };
+      if (status !== 200) return { reason: `answered ${status}`, status };
       // Also if no search waits for it any longer.
       if (path === probePaths.ready) this.current ??= endpoint;
       return "serves";
@@ -163,4 +167,4 @@ export class EndpointChoice {
 }
 
 /** Whether a node can serve, and if not, why. */
-type Verdict = "serves" | { readonly reason: string };
+type Verdict = "serves" | { readonly reason: string; readonly status?: number };

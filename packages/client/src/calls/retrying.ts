@@ -10,6 +10,7 @@ import { EndpointLoad } from "./load.ts";
 import { Outage } from "./outage.ts";
 import {
   type AttemptOptions,
+  bodyBytesUsual,
   type ClientRequest,
   isRead,
   isRepeatable,
@@ -25,6 +26,8 @@ export interface RequestPolicy {
   readonly attemptMs?: number;
   /** Whether a proxy's answer that it reaches no node counts as no answer, and is retried. @default false */
   readonly retriesGateways?: boolean;
+  /** How many bytes of requests are put into one batch. @default `bodyBytesUsual` */
+  readonly batchBytesMax?: number;
   /** Told once when the group has served no call for some seconds. @default nobody is told */
   readonly warn?: (error: RaftError) => void;
 }
@@ -75,7 +78,7 @@ export class RetryingRequests {
     this.#onRetry = onRetry;
     this.#retriesGateways = retriesGateways;
     this.#outage = new Outage(warn);
-    this.#batches = new Batches(transport);
+    this.#batches = new Batches(transport, setup.batchBytesMax ?? bodyBytesUsual);
   }
 
   /**

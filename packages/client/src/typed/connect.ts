@@ -16,7 +16,7 @@ import {
 } from "@quorate/typed";
 import { ApiError } from "../api/error.ts";
 import { raftErrorOf } from "../api/raft-error.ts";
-import { dataIn, typedPaths } from "../api/typed.ts";
+import { dataIn, progressHeader, typedPaths } from "../api/typed.ts";
 import { fromFields } from "../calls/decode.ts";
 import { jsonBody } from "../calls/request.ts";
 import { RetryingRequests } from "../calls/retrying.ts";
@@ -161,6 +161,8 @@ class TypedClient {
       timeoutMs,
       attemptMs: 2000,
       retriesGateways: true,
+      // The body parser of Express takes 100 kB, and logs each request that it refuses.
+      batchBytesMax: 80_000,
       opener: ({ path, body = jsonBody({}) }) => ({
         path: path.replace(typedPaths.call, typedPaths.session),
         body,
@@ -203,6 +205,7 @@ class TypedClient {
       const asked = {
         ...request,
         path: typedPaths.query + target,
+        headers: { [progressHeader]: "1" },
         need: "ready",
         isRead: true,
       } as const;

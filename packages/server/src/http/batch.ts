@@ -1,11 +1,14 @@
 import type { ServerResponse } from "node:http";
 import type { Writable } from "node:stream";
+import { setImmediate as nextIteration } from "node:timers/promises";
 import { ApiError } from "@quorate/client";
 import {
   answerEvent,
   apiErrorOf,
   type BatchedRequest,
   methods,
+  progressEvents,
+  progressHeader,
   resourceOf,
   splitTarget,
   type StoreResource,
@@ -64,8 +67,15 @@ export function answerBatch(
 
 /** How the requests of a batch are served. */
 interface BatchService extends Partial<Omit<BatchDeps, "answer">> {
-  /** `timeoutMs` is what is left of the request's own timeout, if it has one. */
-  answer(request: BatchedRequest, timeoutMs: number | undefined): Promise<HttpAnswer>;
+  /**
+   * `timeoutMs` is what is left of the request's own timeout, if it has one. `announce` is there if the client wants
+   * to know when the work begins, and resolves once that news has left the process.
+   */
+  answer(
+    request: BatchedRequest,
+    timeoutMs: number | undefined,
+    announce: (() => Promise<void>) | undefined,
+  ): Promise<HttpAnswer>;
   mayBeLarge(request: BatchedRequest): boolean;
 }
 
@@ -87,7 +97,15 @@ export async function serveBatch(
       leave = service.admit?.(request);
       const timeoutMs = timeoutMsOf(request, timeoutMsMax);
       const leftMs = timeoutMs && Math.max(1, Math.ceil(timeoutMs - (performance.now() - beganAt)));
-      answer = await service.answer(request, leftMs);
+      const announce = async (): Promise<void> => {
+        await sendEvents(events, `event: ${progressEvents.begun}\nid: ${place}\ndata: {}\n\n`);
+        await nextIteration();
+      };
+      answer = await service.answer(
+        request,
+        leftMs,
+        progressHeader in request.headers ? announce : undefined,
+      );
     } catch (thrown) {
       const error = apiErrorOf(thrown, request.method === "GET" ? "read" : "write");
       if (error.code === "internal") defect = error;

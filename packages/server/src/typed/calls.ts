@@ -118,14 +118,18 @@ export class RemoteCalls {
     }
   }
 
-  /** Resolves with the encoded result. `headers` may identify a command. */
-  async run(call: Admitted, headers: IncomingHttpHeaders): Promise<Uint8Array> {
+  /** Resolves with the encoded result. `headers` may identify a command. A query first waits for `announce`. */
+  async run(
+    call: Admitted,
+    headers: IncomingHttpHeaders,
+    announce?: () => Promise<void>,
+  ): Promise<Uint8Array> {
     const { name, args, identity, caller, scope } = call;
     const given = idempotencyOf(headers);
     const place = given?.kind === "command" ? given : undefined;
     if (call.kind === "query" && place !== undefined) throw needsNoSession();
     if (call.kind === "query") {
-      return this.#hidden.resultFor(name, await caller.answer(name, args, scope.left));
+      return this.#hidden.resultFor(name, await caller.answer(name, args, scope, announce));
     }
     if (place !== undefined) await this.#checkSeal(call, place.session, headers);
     const key = given?.kind === "once" ? ownKeyOf(identity, given.key) : undefined;
@@ -197,6 +201,8 @@ export class RemoteCalls {
         );
       }
     } catch (cause) {
+      // That is how an application limits the rate of calls.
+      if (hasCode(cause, "busy")) throw cause;
       if (cause !== unreadable) throw undecided(cause);
     }
     throw new ApiError(

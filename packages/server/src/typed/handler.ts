@@ -125,7 +125,7 @@ export class TypedHandler {
   #batch(body: Uint8Array, shared: Shared): Readable {
     const events = new PassThrough();
     serveBatch(decodeBatch(body), events, {
-      answer: (request, timeoutMs) => this.#call(request, shared, timeoutMs),
+      answer: (request, timeoutMs, announce) => this.#call(request, shared, timeoutMs, announce),
       explain: (error) => this.#hidden.errorFor(error, "write"),
       // The client's window limits its commands, whose results have a limit too.
       mayBeLarge: ({ headers }) => !("x-quorate-session" in headers),
@@ -137,6 +137,7 @@ export class TypedHandler {
     request: CallRequest,
     shared: Shared,
     timeoutMs: number | undefined,
+    announce?: () => Promise<void>,
   ): Promise<WholeAnswer> {
     const { path, query } = splitTarget(request.path);
     const [, resource, name] = callPath.exec(path) ?? [];
@@ -154,7 +155,10 @@ export class TypedHandler {
     if (resource === typedPaths.query && admitted.kind === "command") {
       return jsonAnswer(200, { isCommand: true });
     }
-    const { status, json } = resultFor(call, await this.#calls.run(admitted, request.headers));
+    const { status, json } = resultFor(
+      call,
+      await this.#calls.run(admitted, request.headers, announce),
+    );
     return { ...jsonAnswer(status, null), body: `${json}\n` };
   }
 

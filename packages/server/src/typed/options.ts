@@ -39,7 +39,8 @@ export interface HandlerOptions<Call> {
    * Decides about each call, and about each live query whenever its stream is renewed, which happens at least
    * every 30 seconds. It gets the request as your framework made it. Return the identity of the caller, such as
    * the id of a user, to allow the call. Sessions and idempotency keys belong to that identity. Return undefined,
-   * false or an empty string to refuse the call with `permission_denied`.
+   * false or an empty string to refuse the call with `permission_denied`. To limit the rate of calls, throw a
+   * `RaftError` with the code `busy`, which the client gets with status 429.
    *
    * If the function declares no parameter, it is taken to check no login. The handler then refuses a host name
    * that could be a website's, if the request has come to a loopback address or through `fetch`.

@@ -156,9 +156,29 @@ export class Caller {
     return Scope.ofCall(this.#clock, options, this.#timeoutMs);
   }
 
-  /** Resolves with the encoded result of a query whose arguments are valid. */
-  async answer(name: string, args: readonly unknown[], options: CallOptions): Promise<Uint8Array> {
-    return resultOfDistant((await this.#replica.read(distant(name, args), options)).answer);
+  /**
+   * Resolves with the encoded result of a query whose arguments are valid. The query waits for `announce`, which is
+   * called once this replica is known to be able to answer.
+   */
+  async answer(
+    name: string,
+    args: readonly unknown[],
+    scope: Scope,
+    announce?: () => Promise<void>,
+  ): Promise<Uint8Array> {
+    let confirmed: ReadOptions = {};
+    if (announce !== undefined) {
+      const originCount = this.#originCount;
+      const { index } = await this.#replica.read(formatQuery, scope.left);
+      await scope.wait("the client to read", announce());
+      // An index counts only within one group.
+      if (originCount === this.#originCount) confirmed = { consistency: "local", atLeast: index };
+    }
+    const { answer } = await this.#replica.read(distant(name, args), {
+      ...scope.left,
+      ...confirmed,
+    });
+    return resultOfDistant(answer);
   }
 
   /** Follows the encoded results of a query whose arguments are valid. */
