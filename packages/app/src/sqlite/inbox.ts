@@ -1,7 +1,7 @@
 import { readdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type LogIndex, messageOf, punctuated, RaftError } from "@quorate/core";
-import { isGone, NodeDisk, privateFileMode } from "@quorate/node";
+import { isGone, NodeDisk, privateFileMode, storageError, systemCode } from "@quorate/node";
 import type { Scope } from "@quorate/runtime";
 import { check } from "./check.ts";
 import { Connection } from "./connection.ts";
@@ -50,6 +50,8 @@ export class Inbox {
       });
     } catch (cause) {
       await removeDatabase(path);
+      // The replica gives up some of its reserve after this code.
+      if (systemCode(cause) === "ENOSPC") throw storageError(`write ${path}`, cause);
       // The caller knows more about a file that is no database at all.
       if (!isDamage(cause) || errcodeOf(cause) === notADatabase) throw cause;
       const reason =

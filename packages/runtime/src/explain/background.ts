@@ -41,8 +41,7 @@ const ofDisks = {
   "read-log": [
     "read its log",
     "It asks other members for those entries, and cannot start again while they are unreadable.",
-    `${diskRemedy} If a follower stays behind after a change of members, propose one more command: ` +
-      "a durable state machine needs it for a snapshot that replaces the entries.",
+    diskRemedy,
   ],
   "write-log": ["create the next file of its log", "It stores nothing until it can.", diskRemedy],
   "keep-reserve": ["adjust its reserve of disk space", "A full disk may stay full.", diskRemedy],

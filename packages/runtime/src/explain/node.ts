@@ -63,6 +63,9 @@ function remedyOf(id: NodeId, failure = ""): string {
       `and compare the states before you trust either.`
     );
   }
+  if (beginsWithCode(failure, "corrupt")) {
+    return `Its files are damaged: check its disk, and do what this message says, or replace node ${id}.`;
+  }
   if (beginsWithCode(failure, "log_lost")) {
     return `Its disk lost writes, or was put back to an older state: replace node ${id}.`;
   }
