@@ -17,6 +17,7 @@ import {
   type ReplicaMembers,
   setInner,
   type Simulated,
+  type DurableSnapshots,
   type StateMachine,
 } from "@quorate/runtime";
 import { type ProcessPlan, TestProcess } from "./process.ts";
@@ -133,6 +134,36 @@ export class ReplicaProcess extends TestProcess {
     follow(machine, ["digest"]);
     if (isBackground && digesting.digest !== undefined) inBackground(digesting.digest);
     follow(machine.snapshots, ["appliedIndex", "pin", "restore"]);
+    const { inbox } = machine.snapshots;
+    follow(inbox, ["has", "restore", "keepOnly"]);
+    if (inbox !== undefined) this.#followStore(inbox);
+  }
+
+  /** Lets the clock wait for `store`, except while that waits for a chunk, which arrives only as time passes. */
+  #followStore(inbox: NonNullable<DurableSnapshots["inbox"]>): void {
+    const store = inbox.store.bind(inbox);
+    inbox.store = (chunks, index) => {
+      const ended = Promise.withResolvers<void>();
+      const holdTime = (): (() => void) => {
+        const { promise, resolve } = Promise.withResolvers<void>();
+        this.#machinePlan.holdTime(this, Promise.race([promise, ended.promise]));
+        return resolve;
+      };
+      const releaseFirst = holdTime();
+      async function* followed(): AsyncGenerator<Uint8Array> {
+        releaseFirst();
+        try {
+          for await (const chunk of chunks) {
+            const release = holdTime();
+            yield chunk;
+            release();
+          }
+        } finally {
+          holdTime();
+        }
+      }
+      return store(followed(), index).finally(ended.resolve);
+    };
   }
 }
 
