@@ -3,16 +3,17 @@ import { messageOf, RaftError, shortened } from "@quorate/core";
 import { SqliteError, type SqlWriter } from "./api.ts";
 import {
   checkContents,
-  checkRowids,
   guardRowids,
   referencesOf,
+  rowidQueries,
+  type RowidQuery,
   rowidRefusal,
   searchRowidQueries,
   tablesWhere,
   unguardRowids,
 } from "./contents.ts";
 import { errcodeOf, faultIn } from "./faults.ts";
-import { checkReach } from "./reach.ts";
+import { checkReach, type HiddenPages, hiddenPagesOf } from "./reach.ts";
 import { bound, bytesMax, type Executable, execute, type Outcome } from "./rows.ts";
 import { type Author, isAllowed, isInexact, refusal, replaceDateFunctions } from "./rules.ts";
 import {
@@ -51,6 +52,8 @@ interface Prepared extends Executable {
   readonly valueCount: number;
   /** Whether it may write to an FTS5 table. */
   readonly writesSearch: boolean;
+  /** Whether it uses the `rank` of one, which only a query may. */
+  readonly readsRank: boolean;
 }
 
 /**
@@ -68,12 +71,16 @@ export class Connection {
   /** The format of the group, whose rules apply. packages/typed/FORMAT.md lists them. */
   #format = 1;
   #author: Author = "own";
-  /** What the authorizer has seen of the latest statement or step: the tables it may write, in lower case, and its triggers. */
-  readonly #seen = { written: new Set<string>(), triggers: new Set<string>() };
+  /** What the authorizer has seen of the latest statement or step. The tables that it may write are in lower case. */
+  readonly #seen = { written: new Set<string>(), triggers: new Set<string>(), readsRank: false };
   #search: { readonly tables: readonly string[]; readonly rowidQueries: readonly string[] } = {
     tables: [],
     rowidQueries: [],
   };
+  /** What is read from the schema when it is first needed after a change. A step may have thousands of statements. */
+  #known: { hiddenPages?: HiddenPages; rowidQueries?: readonly RowidQuery[] } = {};
+  /** Whether the running statement of a step must not read `rootpage`, which differs between replicas. */
+  #hidesRootPages = false;
   /** The state of the running function of the program's. */
   #call: {
     readonly writes?: WriteChecksum | undefined;
@@ -102,10 +109,15 @@ export class Connection {
         this.#call.isTainted = true;
       }
       // The `rank` of FTS5 has settings that outlive a rollback, and reports a wrong command as a damaged file.
-      const isRank =
-        second === "rank" && this.#author !== "query" && this.#search.tables.includes(first ?? "");
+      const isRank = second === "rank" && this.#search.tables.includes(first ?? "");
+      this.#seen.readsRank ||= isRank;
+      // The bytecode does not show what FTS5 reads as its content.
+      const isRootPage = this.#hidesRootPages && first === "sqlite_master" && second === "rootpage";
+      const isHidden = isRank
+        ? this.#author !== "query"
+        : isRootPage && action === constants.SQLITE_READ;
       const isFine =
-        !isRank && isAllowed(this.#author, action, first ?? "", second ?? "", schema ?? "");
+        !isHidden && isAllowed(this.#author, action, first ?? "", second ?? "", schema ?? "");
       return isFine ? constants.SQLITE_OK : constants.SQLITE_DENY;
     });
   }
@@ -183,19 +195,20 @@ export class Connection {
   /** Fits the rules to the tables. This must precede the first command. */
   guard(): void {
     guardRowids(this.database);
-    this.#findSearchTables();
+    this.#readSchema();
   }
 
   /** Makes this connection like a new one: SQLite reads the schema again, and FTS5 its settings. */
   reset(): void {
     this.#prepared = newCaches();
     this.database.exec("PRAGMA writable_schema = RESET");
-    this.#findSearchTables();
+    this.#readSchema();
   }
 
-  #findSearchTables(): void {
+  #readSchema(): void {
     const tables = tablesWhere(this.database, "type = 'virtual'");
     this.#search = { tables, rowidQueries: searchRowidQueries(this.database) };
+    this.#known = {};
   }
 
   /** Runs one statement of a step by the rules of format 2. */
@@ -204,14 +217,19 @@ export class Connection {
     // These read the schema, but pass none of it on.
     const isOfSchema = /^(alter|drop)\b/i.test(sql);
     if (!isOfSchema) this.#phase("step", () => this.#checkReach(sql));
-    this.#phase("step", () => database.exec(sql));
+    this.#hidesRootPages = !isOfSchema;
+    try {
+      this.#phase("step", () => database.exec(sql));
+    } finally {
+      this.#hidesRootPages = false;
+    }
     const written = new Set(this.#seen.written);
     this.#phase("own", () => {
       if (!isOfSchema && [...written].some((table) => table.startsWith("sqlite_stat"))) {
         throw refusal("a step cannot change the statistics of SQLite");
       }
-      if (isOfSchema || /^create\b/i.test(sql)) this.#findSearchTables();
-      else checkRowids(database, (table) => written.has(table));
+      if (isOfSchema || /^create\b/i.test(sql)) this.#readSchema();
+      else if (this.#hasRowidAboveLimit(written)) throw rowidRefusal();
       if (this.#hasGreatestSearchRowid()) throw rowidRefusal();
     });
   }
@@ -225,7 +243,7 @@ export class Connection {
     const program = database.prepare(`EXPLAIN ${sql}`).all();
     this.#author = "own";
     try {
-      checkReach(database, program, tables);
+      checkReach(database, program, tables, (this.#known.hiddenPages ??= hiddenPagesOf(database)));
       if (author !== "command" || tables.length === 0) return;
       checkSearchSettings(sql, tables);
       for (const name of [...this.#seen.triggers]) {
@@ -237,6 +255,11 @@ export class Connection {
     } finally {
       this.#author = author;
     }
+  }
+
+  #hasRowidAboveLimit(tables: ReadonlySet<string>): boolean {
+    const queries = (this.#known.rowidQueries ??= rowidQueries(this.database));
+    return queries.some(({ table, sql }) => tables.has(table) && this.own(sql).get() !== undefined);
   }
 
   #hasGreatestSearchRowid(): boolean {
@@ -296,6 +319,7 @@ export class Connection {
     checkStatement(checkedWordsOf(text), valueCount);
     const { written } = this.#seen;
     written.clear();
+    this.#seen.readsRank = false;
     const statement = this.database.prepare(text);
     const writesSearch = this.#search.tables.some((table) => written.has(table.toLowerCase()));
     const prepared = {
@@ -304,6 +328,7 @@ export class Connection {
       isWrite: written.size > 0,
       returnsRows: statement.columns().length > 0,
       writesSearch,
+      readsRank: this.#seen.readsRank,
     };
     if (this.#format > 1) this.#checkReach(text);
     this.#prepared[author].set(sql, prepared);
@@ -318,6 +343,10 @@ export class Connection {
       const outcome = execute(prepared, values, rowsMax);
       if (prepared.isWrite) call.writes?.add(outcome.changes, values);
       return outcome;
+    } catch (error) {
+      // FTS5 sorts by `rank` in a statement of its own, whose code for a wrong index becomes that of a damaged file.
+      if (!prepared.readsRank || errcodeOf(error) !== (wrongFtsCommand & 0xff)) throw error;
+      throw new SqliteError(messageOf(error), wrongFtsCommand);
     } finally {
       call.isExecuting = false;
       // The statement may have drawn rowids at random, and only the rollback of the command undoes it.

@@ -2,6 +2,7 @@
 import { constants, DatabaseSync } from "node:sqlite";
 import type { SqliteError } from "./api.ts";
 import { isAllowed, refusal } from "./rules.ts";
+import { quotedName } from "./scan.ts";
 import { checkedWordsOf } from "./text.ts";
 
 /** After the greatest rowid, SQLite draws one at random, or ends the transaction. No count gets from here to there. */
@@ -41,22 +42,23 @@ export function checkContents(
       throw refusal(`a row of ${child} refers to no row of ${String(parent)}`);
     }
   }
-  checkRowids(database, () => true);
+  if (rowidQueries(database).some(({ sql }) => database.prepare(sql).get())) throw rowidRefusal();
 }
 
-/** Throws `SqliteError` if a table for whose name in lower case `isChecked` holds has a rowid above the limit. */
-export function checkRowids(database: DatabaseSync, isChecked: (table: string) => boolean): void {
-  const sources = [
-    ...tablesWithRowids(database),
-    ...tablesWhere(database, "name = 'sqlite_sequence'"),
-  ]
-    .filter((table) => isChecked(table.toLowerCase()))
-    .map(
-      (table) => `${quotedName(table)} WHERE ${table === "sqlite_sequence" ? "seq" : "_rowid_"}`,
-    );
-  if (sources.some((source) => database.prepare(`SELECT 1 FROM ${source} > ${rowidMax}`).get())) {
-    throw rowidRefusal();
-  }
+/** A query that finds a row if `table`, whose name is in lower case, has a rowid above the limit. */
+export interface RowidQuery {
+  readonly table: string;
+  readonly sql: string;
+}
+
+/** The queries for all tables with rowids, and for the counters of `AUTOINCREMENT`. */
+export function rowidQueries(database: DatabaseSync): RowidQuery[] {
+  const counters = tablesWhere(database, "name = 'sqlite_sequence'");
+  return [...tablesWithRowids(database), ...counters].map((name) => {
+    const column = counters.includes(name) ? "seq" : "_rowid_";
+    const sql = `SELECT 1 FROM ${quotedName(name)} WHERE ${column} > ${rowidMax}`;
+    return { table: name.toLowerCase(), sql };
+  });
 }
 
 /**
@@ -121,11 +123,6 @@ export function unguardRowids(database: DatabaseSync): void {
 export function tablesWhere(database: DatabaseSync, condition: string): string[] {
   const sql = `SELECT name FROM pragma_table_list WHERE schema = 'main' AND ${condition}`;
   return Array.from(database.prepare(sql).iterate(), ({ name }) => String(name));
-}
-
-/** `name` as an identifier in SQL. */
-export function quotedName(name: string): string {
-  return `"${name.replaceAll('"', '""')}"`;
 }
 
 function tablesWithRowids(database: DatabaseSync): string[] {

@@ -3,8 +3,10 @@ import { isError, messageOf, RaftError } from "@quorate/core";
 import { openFileCountMax, systemCode } from "@quorate/node";
 import { type RetryPolicy, withSubcode } from "@quorate/runtime";
 
-/** SQLite's result codes for a file that is damaged, and for one that is no database. */
-const damageCodes: readonly number[] = [11, 26];
+/** SQLite's result code for a file that is no database. */
+export const notADatabase = 26;
+/** Its codes for a file that is damaged, or is no database. */
+const damageCodes: readonly number[] = [11, notADatabase];
 /** Its code for a failed read, write or sync. */
 const ioError = 10;
 /** Its code for a file that cannot be opened. */

@@ -5,11 +5,8 @@ import { isGone, NodeDisk, privateFileMode, storageError, systemCode } from "@qu
 import type { Scope } from "@quorate/runtime";
 import { check } from "./check.ts";
 import { Connection } from "./connection.ts";
-import { errcodeOf, isDamage, whileUnopened } from "./faults.ts";
+import { errcodeOf, isDamage, notADatabase, whileUnopened } from "./faults.ts";
 import { bytesOf } from "./sizes.ts";
-
-/** SQLite's result code for a file that is no database. */
-const notADatabase = 26;
 
 /** Removes the database at `path` with the files beside it. */
 export async function removeDatabase(path: string): Promise<void> {

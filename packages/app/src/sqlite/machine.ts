@@ -39,7 +39,7 @@ import {
 import { crc32c } from "@quorate/wire";
 import type { Connection } from "./connection.ts";
 import { checkContents } from "./contents.ts";
-import { errcodeOf, faultIn } from "./faults.ts";
+import { errcodeOf, faultIn, notADatabase } from "./faults.ts";
 import { DatabaseFiles } from "./files.ts";
 import { WriteChecksum } from "./write-checksum.ts";
 
@@ -47,8 +47,6 @@ import { WriteChecksum } from "./write-checksum.ts";
 const slowMs = 500;
 /** How many characters are kept of why a step has failed. Each batch stores them again. */
 const reasonLengthMax = 500;
-/** SQLite's result code for a file that is no database. */
-const notADatabase = 26;
 
 /** packages/typed/FORMAT.md describes these tables. */
 const ownTables = `
@@ -168,8 +166,8 @@ class SqliteMachine
   };
 
   readonly digest = inBackground(() => {
-    if (this.#format === 1) return bytesOf(this.#checksum);
-    const steps = bytesOf(crc32c(encodeData(this.#stepsDone())));
+    if (this.#format === 1) return checksumBytes(this.#checksum);
+    const steps = checksumBytes(crc32c(encodeData(this.#stepsDone())));
     return this.#files.digest().then((rows) => rows && joinChunks([rows, steps]));
   });
 
@@ -297,7 +295,7 @@ class SqliteMachine
   #applyBatch(entries: readonly Entry[], batch: DurableBatch): readonly Uint8Array[] {
     const { connection } = this.#files;
     connection.own("BEGIN IMMEDIATE").run();
-    const results = entries.map((entry) => this.#applyOne(entry));
+    const results = entries.map((entry) => this.#applyOne(entry, entries.length === 1));
     assert(connection.database.isTransaction, "no command ends the transaction of its batch");
     for (const { key, value } of batch.sessionChanges(results)) {
       if (value === undefined) {
@@ -316,7 +314,7 @@ class SqliteMachine
     return results;
   }
 
-  #applyOne({ index, data }: Entry): Uint8Array {
+  #applyOne({ index, data }: Entry, isAlone: boolean): Uint8Array {
     const format = this.formats.of("command", data);
     const { name, args, fields } = format.decodeCommand(data);
     // Only state in memory has initial fields. Its commands would do something else here.
@@ -326,7 +324,9 @@ class SqliteMachine
       this.registry.add(args[0], args[1], index);
       return format.encodeReturned(undefined);
     }
-    if (stepNumberOf(name) !== undefined) return this.#applyStep(name, args, index, format);
+    if (stepNumberOf(name) !== undefined) {
+      return this.#applyStep(name, args, index, format, isAlone);
+    }
     const run = this.use(name, index);
     const writes = this.#format === 1 ? new WriteChecksum() : undefined;
     const { bytes, isThrown } = this.#timed(name, () => this.#command(run, args, format, writes));
@@ -351,6 +351,7 @@ class SqliteMachine
     [sql, after]: readonly unknown[],
     index: LogIndex,
     format: TypedFormat,
+    isAlone: boolean,
   ): Uint8Array {
     const { registry } = this;
     const { failure } = registry.steps;
@@ -367,6 +368,8 @@ class SqliteMachine
       return done;
     });
     if (isThrown) {
+      // An FTS5 table that the step has made knows of no savepoint, and would make the commit fail.
+      if (isAlone) this.#files.connection.database.exec("ROLLBACK; BEGIN IMMEDIATE");
       registry.steps.failure = { name, index, reason: messageOf(thrown).slice(0, reasonLengthMax) };
       const reason = `${name} has failed, and has changed nothing: ${punctuated(messageOf(thrown))} Edit the step, or correct the data and restart a member`;
       if (registry.names.has(name) && this.#alerts.note(name)) {
@@ -444,7 +447,7 @@ class SqliteMachine
   }
 }
 
-function bytesOf(checksum: number): Uint8Array {
+function checksumBytes(checksum: number): Uint8Array {
   const view = new DataView(new ArrayBuffer(4));
   view.setUint32(0, checksum);
   return new Uint8Array(view.buffer);

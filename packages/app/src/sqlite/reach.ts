@@ -1,9 +1,9 @@
 // The authorizer is not told of a table that is only joined by USING or NATURAL, and cannot tell whether FTS5 or the
 // program reads the index of a search. So the tables that a statement opens are also read from its bytecode.
 import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
-import { quotedName } from "./contents.ts";
 import { errcodeOf } from "./faults.ts";
 import { refusal } from "./rules.ts";
+import { quotedName } from "./scan.ts";
 
 /** A row of `EXPLAIN`. */
 export type Instruction = Readonly<Record<string, SQLOutputValue>>;
@@ -18,6 +18,15 @@ const hiddenPages = `
     OR tbl_name IN (SELECT name FROM pragma_table_list WHERE type = 'shadow'))
   UNION ALL VALUES (1, 'sqlite_schema')`;
 
+/** The names of the hidden tables by their root pages, and by those of their indexes. */
+export type HiddenPages = ReadonlyMap<SQLOutputValue | undefined, string>;
+
+/** Reads the hidden pages, which hold until the schema changes. The authorizer must allow everything meanwhile. */
+export function hiddenPagesOf(database: DatabaseSync): HiddenPages {
+  const rows = database.prepare(hiddenPages).all();
+  return new Map(rows.map(({ rootpage, tbl_name }) => [rootpage, String(tbl_name)]));
+}
+
 /**
  * Throws `SqliteError` unless the bytecode in `program` reads only what all replicas share. The authorizer of
  * `database` must allow everything meanwhile.
@@ -26,13 +35,8 @@ export function checkReach(
   database: DatabaseSync,
   program: readonly Instruction[],
   searchTables: readonly string[],
+  hidden: HiddenPages,
 ): void {
-  const hidden = new Map(
-    database
-      .prepare(hiddenPages)
-      .all()
-      .map(({ rootpage, tbl_name }) => [rootpage, String(tbl_name)]),
-  );
   for (const { opcode, p2: page = null, p3: schema, p4: address } of program) {
     let table: string | undefined;
     if (opcode === "OpenRead" || opcode === "ReopenIdx") {

@@ -27,7 +27,7 @@ export function digestOf(database: DatabaseSync, onProgress?: () => void): Uint8
       if (part.length === 0) continue;
       // A string of JavaScript could not hold text that is not valid Unicode.
       const values = part.map((field) => `iif(typeof(${field}) = 'text', hex(${field}), ${field})`);
-      const sql = `SELECT ${values.join()} FROM main.${quoted(name)} AS source ${order}`;
+      const sql = `SELECT ${values.join()} FROM main.${quotedName(name)} AS source ${order}`;
       const rows = database.prepare(sql, { readBigInts: true, returnArrays: true }).iterate();
       try {
         for (const row of rows) for (const value of Object.values(row)) hash.add(value);
@@ -57,11 +57,12 @@ export function checkPages(database: DatabaseSync): void {
 /** Whether SQLite has thrown `error` at an expression, a large value or an index of FTS5, as every replica would. */
 export function isOfContents(error: unknown): boolean {
   const errcode: unknown = Reflect.get(Object(error), "errcode");
-  return errcode === 267 || [1, 18].includes(Number(errcode) & 0xff);
+  // A date function that refuses its argument throws 23 on a replica's own connection, and 1 on a thread.
+  return errcode === 267 || [1, 18, 23].includes(Number(errcode) & 0xff);
 }
 
 /** `name` as an identifier of SQL. */
-export function quoted(name: unknown): string {
+export function quotedName(name: unknown): string {
   return `"${String(name).replaceAll('"', '""')}"`;
 }
 
@@ -90,9 +91,9 @@ function* tablesOf(database: DatabaseSync): Generator<Table> {
       yield { name, fields: [], order: "" };
       continue;
     }
-    const columns = rowsOf(`PRAGMA main.table_xinfo(${quoted(name)})`);
+    const columns = rowsOf(`PRAGMA main.table_xinfo(${quotedName(name)})`);
     const fields = columns.flatMap((column) =>
-      column["hidden"] === virtualColumn ? [] : `source.${quoted(column["name"])}`,
+      column["hidden"] === virtualColumn ? [] : `source.${quotedName(column["name"])}`,
     );
     if (hasRowids) {
       const taken = new Set(columns.map((column) => lower(String(column["name"]))));
@@ -100,8 +101,8 @@ function* tablesOf(database: DatabaseSync): Generator<Table> {
       if (rowid === undefined) yield { name, fields, order: "NOT INDEXED" };
       else yield { name, fields: [rowid, ...fields], order: `ORDER BY ${rowid}` };
     } else {
-      const keys = rowsOf(`PRAGMA main.index_xinfo(${quoted(name)})`).flatMap((key) => {
-        const term = `source.${quoted(key["name"])} COLLATE ${quoted(key["coll"])}`;
+      const keys = rowsOf(`PRAGMA main.index_xinfo(${quotedName(name)})`).flatMap((key) => {
+        const term = `source.${quotedName(key["name"])} COLLATE ${quotedName(key["coll"])}`;
         return key["key"] === 1 ? `${term} ${key["desc"] === 1 ? "DESC" : "ASC"}` : [];
       });
       yield { name, fields, order: `ORDER BY ${keys.join()}` };

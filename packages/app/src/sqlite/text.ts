@@ -80,7 +80,7 @@ export function checkSearchSettings(sql: string, searchTables: readonly string[]
 /** The statements in `sql`, without their semicolons, and without the comments before them. */
 export function statementsOf(sql: string): string[] {
   const masked = sql.replaceAll(quoted, (text) =>
-    (isComment(text) ? " " : "_").repeat(text.length),
+    (isComment(text) ? " " : '"').repeat(text.length),
   );
   // The statements within a trigger have semicolons too.
   const statement = /create\s+(temp\w*\s+)?trigger\b.*?;\s*end\s*(?=;|$)|[^;\s][^;]*/gis;

@@ -2,7 +2,7 @@
 import { DatabaseSync } from "node:sqlite";
 import { pathToFileURL } from "node:url";
 import { parentPort } from "node:worker_threads";
-import { checkPages, digestOf, isOfContents, quoted } from "./scan.ts";
+import { checkPages, digestOf, isOfContents, quotedName } from "./scan.ts";
 
 /** What a thread does with the database at `path`. A scan ends once `stop` is not 0. */
 export type Task = { readonly path: string } & (
@@ -60,10 +60,10 @@ function compact(copy: DatabaseSync, into: string): void {
     if (type !== "virtual") continue;
     try {
       // An index for search takes its commands in a hidden column that has the name of the table.
-      const columns = copy.prepare(`PRAGMA main.table_xinfo(${quoted(name)})`).all();
+      const columns = copy.prepare(`PRAGMA main.table_xinfo(${quotedName(name)})`).all();
       if (!columns.some((column) => column["name"] === name && column["hidden"] === 1)) continue;
       // FTS5 keeps deleted words until it merges its index.
-      copy.exec(`INSERT INTO ${quoted(name)} (${quoted(name)}) VALUES ('optimize')`);
+      copy.exec(`INSERT INTO ${quotedName(name)} (${quotedName(name)}) VALUES ('optimize')`);
     } catch (error) {
       if (!isOfContents(error)) throw error;
     }

@@ -129,6 +129,17 @@ test.for(["", ballast])("what SQL has done on all replicas alike is no damage %#
   }
 });
 
+test.for(["", ballast])("a generated column that is refused is no damage %#", async (more) => {
+  const { files, hex } = await openFiles(`
+    CREATE TABLE t (a); INSERT INTO t VALUES ('now');
+    ALTER TABLE t ADD day TEXT AS (date(a)); ${more}`);
+  const receiver = await openFiles();
+  for (const pinned of [await files.pin(), await files.pinForBackup()]) {
+    await receiver.files.replace(pinned.chunks(), unchanged).finally(() => pinned.release());
+    expect(await receiver.hex()).toBe(await hex());
+  }
+});
+
 test.for(sizes)(
   "a %s file that arrives damaged or empty is refused without harm",
   async ([, count]) => {

@@ -118,7 +118,7 @@ test("a step that fails runs once, and once more for each member that restarts",
   await db.write("DELETE FROM notes WHERE id = 2");
   await group.restart(0);
   await callAll();
-  expect([runsOfEach(), explain(group.replicas[2].status())]).toEqual([3, []]);
+  expect([runsOfEach(), group.replicas[2].status().failedStep]).toEqual([3, undefined]);
 });
 
 test("a command that comes with a step is refused until that step has run, and earlier ones are not", async () => {
@@ -179,8 +179,16 @@ test.for([
   "CREATE VIRTUAL TABLE more USING dbstat",
   "INSERT INTO notes VALUES (9223372036854775807, '')",
   "INSERT INTO notes VALUES (1, date('now'))",
+  "CREATE VIRTUAL TABLE found USING fts5(misspelled, content = notes); INSERT INTO found (found) VALUES ('rebuild')",
+  "CREATE VIRTUAL TABLE found USING fts5(a); INSERT INTO found VALUES ('a'); SELECT missing",
+  "CREATE VIRTUAL TABLE found USING fts5(a); INSERT INTO found VALUES ('a'); INSERT INTO found (rowid) VALUES (1)",
+  "CREATE VIRTUAL TABLE found USING fts5(a); INSERT INTO found VALUES ('a'); CREATE TABLE more (_rowid_)",
   "CREATE TABLE more AS SELECT rootpage FROM sqlite_schema",
   "INSERT INTO notes SELECT rootpage, name FROM sqlite_master",
+  "CREATE VIRTUAL TABLE found USING fts5(rootpage, content = sqlite_schema); CREATE TABLE more AS SELECT * FROM found",
+  "CREATE VIEW pages AS SELECT rowid, rootpage AS a FROM sqlite_schema; CREATE VIRTUAL TABLE found USING fts5(a, content = pages); INSERT INTO found (found) VALUES ('rebuild')",
+  "INSERT INTO notes SELECT * FROM notes; CREATE VIRTUAL TABLE found USING fts5(a); INSERT INTO notes SELECT id, block FROM found_data",
+  "INSERT INTO notes VALUES (1, 1); CREATE TABLE more (a); INSERT INTO more (rowid) VALUES (9223372036854775807); DELETE FROM more",
   "CREATE TABLE more (applied); DELETE FROM more WHERE applied IN (SELECT 1 FROM more NATURAL JOIN quorate_state)",
   "CREATE TABLE more AS SELECT 1 FROM (SELECT 3 AS pageno) NATURAL JOIN dbstat",
   "CREATE VIRTUAL TABLE found USING fts5(a); CREATE TABLE more AS SELECT * FROM found_data",
@@ -190,6 +198,30 @@ test.for([
   const { db, deploy } = await open(notesTable);
   await expect(deploy([notesTable, sql])).rejects.toThrow(/step 2 of the schema .* has failed/);
   expect(await db.write("INSERT INTO notes (text) VALUES ('a') RETURNING id")).toEqual([{ id: 1 }]);
+});
+
+test.for(['"a"', "[a]", "`a`", "/**/a "])(
+  "a step may have a trigger whose name follows its keyword as %s",
+  async (name) => {
+    const body = "BEGIN UPDATE notes SET text = 'b'; END";
+    const { db } = await open(`${notesTable}; CREATE TRIGGER${name}AFTER INSERT ON notes ${body}`);
+    await db.write("INSERT INTO notes (text) VALUES ('a')");
+    expect(await db.read("SELECT text FROM notes")).toEqual([{ text: "b" }]);
+  },
+);
+
+test("a step lists the tables no more often for having more statements about rows", async () => {
+  const prepare = vi.spyOn(DatabaseSync.prototype, "prepare");
+  onTestFinished(() => prepare.mockRestore());
+  const counts: number[] = [];
+  for (const count of [1, 100]) {
+    prepare.mockClear();
+    await open(
+      `${notesTable};${"INSERT INTO notes (text) SELECT count(*) FROM notes;".repeat(count)}`,
+    );
+    counts.push(prepare.mock.calls.filter(([sql]) => sql.includes("pragma_table_list")).length);
+  }
+  expect(counts[1]).toBe(counts[0]);
 });
 
 test.for([

@@ -186,6 +186,22 @@ test("full-text search works, and a wrong command to its table stops no replica"
   }
 });
 
+test("a query that sorts by a wrong index of a search gets an error, and stops no replica", async () => {
+  const { db } = await open(
+    `CREATE TABLE texts (a); CREATE VIRTUAL TABLE found USING fts5(a, content = texts);
+    CREATE VIEW best AS SELECT rowid AS id FROM found('a') ORDER BY rank`,
+  );
+  await db.write("INSERT INTO found (rowid, a) VALUES (1, 'a')");
+  await db.write("INSERT INTO found (found, rowid, a) VALUES ('delete', 2, 'b')");
+  const ranked = "SELECT rowid AS id FROM found('a') ORDER BY rank";
+  for (const sql of [ranked, "SELECT * FROM best", ranked.replace("rank", "bm25(found)")]) {
+    await expect(db.read(sql)).rejects.toMatchObject({ name: "SqliteError", errcode: 267 });
+  }
+  await db.write("INSERT INTO texts VALUES ('a')");
+  await db.write("INSERT INTO found (found) VALUES ('rebuild')");
+  expect(await db.read(ranked)).toEqual([{ id: 1 }]);
+});
+
 test("a statement that has failed works again, as it does after a restart", async () => {
   const { db } = await open();
   const insert = (text: string) =>
