@@ -126,3 +126,4 @@ export {
   decodeTransacted,
 } from "./store/decode.ts";
 export { EventReader } from "./store/event-reader.ts";
+export { resultBytesMax } from "./calls/request.ts";

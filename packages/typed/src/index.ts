@@ -3,7 +3,7 @@ export type { StateMachineMaker } from "@quorate/runtime";
 export type { StatePath } from "./drafts/transaction.ts";
 export { argumentsOf, ownArguments } from "./machine/arguments.ts";
 export type { Caller, ReplicatedReplica, SessionPlace } from "./machine/caller.ts";
-export { type LiveAnswer, LiveQueries } from "./machine/live.ts";
+export { type LiveAnswer, type LiveProgress, LiveQueries } from "./machine/live.ts";
 export { decodeTypedCommand, encodeTypedCommand } from "./machine/command.ts";
 export type {
   ArgumentsOf,

@@ -27,7 +27,7 @@ export function isOpen(response: Writable): boolean {
  * Writes, and waits until the socket drains. The timeout of the socket ends the wait for a client that never
  * reads.
  */
-export async function sendEvents(response: Writable, text: string): Promise<void> {
+export async function sendEvents(response: Writable, text: string | Uint8Array): Promise<void> {
   if (!isOpen(response) || response.write(text)) return;
   await new Promise<void>((resolve) => {
     const finish = (): void => {

@@ -60,11 +60,15 @@ function bodyOf(request: IncomingMessage, parsed: unknown): ReturnType<Visit["bo
   return [Buffer.from(typeof parsed === "string" ? parsed : (JSON.stringify(parsed) ?? ""))];
 }
 
+/** The servers that have been seen to listen. */
+const listeners = new WeakSet<object>();
+
 function closingOf({ socket }: IncomingMessage): (() => boolean) | undefined {
   const server: unknown = "server" in socket ? socket.server : undefined;
   if (typeof server !== "object" || server === null || !("listening" in server)) return undefined;
   // One that is handed its connections never listens, and one that closes no longer does.
-  return server.listening === true ? () => server.listening !== true : undefined;
+  if (server.listening === true) listeners.add(server);
+  return listeners.has(server) ? () => server.listening !== true : undefined;
 }
 
 /** The response to `request`. */

@@ -1,6 +1,6 @@
 // What all handlers in an application's server do with a visit.
 import type { IncomingHttpHeaders } from "node:http";
-import { PassThrough, type Readable } from "node:stream";
+import { finished, PassThrough, type Readable } from "node:stream";
 import { ApiError } from "@quorate/client";
 import { checkHost } from "../http/admission/host.ts";
 import { bytesOf, headersOf, type WholeAnswer } from "../http/answer.ts";
@@ -35,11 +35,17 @@ const lifeMs = { seen: 30_000, unseen: 5000 };
 const lookMs = 200;
 
 /** `events` until their time is over, or `isClosing`. What is cut off of the last one is never dispatched. */
-export function forAWhile(events: Readable, isClosing: (() => boolean) | undefined): Readable {
+export function forAWhile(
+  events: Readable,
+  isClosing: (() => boolean) | undefined,
+  bornAtMs?: () => number,
+): Readable {
   const passed = new PassThrough();
-  const endMs = performance.now() + (isClosing === undefined ? lifeMs.unseen : lifeMs.seen);
+  const startMs = performance.now();
+  const ageMsMax = isClosing === undefined ? lifeMs.unseen : lifeMs.seen;
   const timer = setInterval(() => {
-    if (performance.now() < endMs && isClosing?.() !== true) return;
+    const ageMs = performance.now() - (bornAtMs?.() ?? startMs);
+    if (ageMs < ageMsMax && isClosing?.() !== true) return;
     // A visitor who does not read would hold the connection.
     if (passed.writableEnded) return void passed.destroy();
     events.unpipe(passed);
@@ -49,10 +55,7 @@ export function forAWhile(events: Readable, isClosing: (() => boolean) | undefin
     clearInterval(timer);
     events.destroy();
   });
-  events.on("error", () => passed.destroy());
-  events.once("close", () => {
-    if (!events.readableEnded) passed.destroy();
-  });
+  finished(events, { writable: false }, (error) => error && passed.destroy());
   return events.pipe(passed);
 }
 

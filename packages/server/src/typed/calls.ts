@@ -8,6 +8,7 @@ import {
   argumentsOf,
   type Caller,
   type LiveAnswer,
+  type LiveProgress,
   type ReplicatedReplica,
   type Servable,
 } from "@quorate/typed";
@@ -146,14 +147,18 @@ export class RemoteCalls {
   }
 
   /** Follows the results of a query, for as long as the replica has a leader. */
-  async *follow({ kind, name, args, caller, scope }: Admitted): AsyncIterable<LiveAnswer> {
+  async *follow(
+    { kind, name, args, caller, scope }: Admitted,
+    progress: LiveProgress | undefined,
+  ): AsyncIterable<LiveAnswer> {
     if (kind !== "query") {
       throw new ApiError(
         "invalid_argument",
         `${name} is a command, and only a query can be watched`,
       );
     }
-    for await (const answer of caller.follow(name, args, { ...scope.left, needsLeader: true })) {
+    const options = { ...scope.left, needsLeader: true, progress };
+    for await (const answer of caller.follow(name, args, options)) {
       yield { ...answer, bytes: this.#hidden.resultFor(name, answer.bytes) };
     }
   }

@@ -7,6 +7,7 @@ import {
   decodeBatch,
   decodeCall,
   decodeWatchedCalls,
+  progressHeader,
   QueryFields,
   RequestSignal,
   splitTarget,
@@ -18,7 +19,7 @@ import { none } from "@quorate/core";
 import { type Warn, warnThrough } from "@quorate/node";
 import { errorAnswer, headersOf, jsonAnswer, type WholeAnswer } from "../http/answer.ts";
 import { serveBatch } from "../http/batch.ts";
-import { eventsHead } from "../http/event-stream.ts";
+import { eventsHead, streamHead } from "../http/event-stream.ts";
 import { methodNotAllowed, refuseOtherThanJson } from "../http/refusal.ts";
 import { type NodeRequest, type NodeResponse, serveNode, serveWeb } from "../mount/frameworks.ts";
 import { bodyOf, checkBlindAccess, checkSameOrigin, forAWhile, whole } from "../mount/serving.ts";
@@ -114,12 +115,18 @@ export class TypedHandler {
       return whole(await this.#call({ path: target, headers, body }, shared, timeoutMs));
     }
     const group = groupIn(query);
-    const events = await this.#streams.open(decodeWatchedCalls(body), async (call, ended) =>
-      this.#calls.follow(
-        await this.#calls.admit({ ...shared, call, group, timeoutMs, signal: ended }),
-      ),
+    const { events, bornAtMs } = await this.#streams.open(
+      decodeWatchedCalls(body),
+      async (call, ended, progress) =>
+        this.#calls.follow(
+          await this.#calls.admit({ ...shared, call, group, timeoutMs, signal: ended }),
+          progress,
+        ),
+      progressHeader in headers,
     );
-    return streamed(forAWhile(events, visit.isClosing));
+    // A client would open its next stream on the same connection, and so keep a server from closing.
+    const lasting = forAWhile(events, visit.isClosing, bornAtMs);
+    return { status: 200, headers: headersOf(streamHead, undefined), body: lasting };
   }
 
   #batch(body: Uint8Array, shared: Shared): Readable {

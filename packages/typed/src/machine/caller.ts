@@ -189,7 +189,8 @@ export class Caller {
   ): AsyncGenerator<LiveAnswer, void> {
     const [replica, clock] = [this.#replica, this.#clock];
     this.#live ??= new LiveQueries({ replica, clock, probe: formatQuery, encode: resultOfDistant });
-    return this.#live.follow(encodeData([name, args]).toBase64(), distant(name, args), options);
+    const key = encodeData([name, args]).toBase64();
+    return this.#live.follow({ key, name, query: distant(name, args) }, options);
   }
 
   /** Proposes a command whose arguments are valid, and resolves with its encoded result. */
