@@ -140,10 +140,16 @@ export class Reads {
     return this.#pending.size;
   }
 
-  /** The read that has waited longest; undefined if none waits. */
+  /**
+   * The read that has waited longest; undefined if none waits. A local read that waits for the next entry to be
+   * written, as a live query does, is held up by nothing, and does not count.
+   */
   get oldest(): unknown {
-    const [oldest] = this.#pending;
-    return oldest;
+    if (this.#pending.size === 0) return undefined;
+    const next = this.#components.node.status().last.index + 1;
+    return this.#pending
+      .values()
+      .find((read) => read.readIndex !== next || read.readId !== none || this.#arrived.has(read));
   }
 
   /** Accepts a read, which settles within `timeoutMs`. */

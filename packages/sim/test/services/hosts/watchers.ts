@@ -87,7 +87,10 @@ export class Watchers {
     const encode = (value: number): Uint8Array => new Uint8Array(Float64Array.of(value).buffer);
     const live = new LiveQueries({ replica, clock: clock.beside, probe: query, encode });
     try {
-      for await (const { index, bytes } of live.follow("", query, { signal: this.#stop })) {
+      for await (const { index, bytes } of live.follow(
+        { key: "", name: "", query },
+        { signal: this.#stop },
+      )) {
         const [value = 0] = new Float64Array(bytes.buffer);
         const { latest } = watcher;
         if (value !== valueAt(group, index)) blame(`has ${value} at index ${index}`);
