@@ -136,6 +136,37 @@ longTest(
   },
 );
 
+test("groups that a removed host leaves without a copy are a finding, until a host is added", async () => {
+  const cluster = await Cluster.start(3, { groups: () => words });
+  const host = cluster.node(1);
+  await cluster.done(Promise.all(["a", "b"].map((name) => host.replica(name, { create: true }))));
+  await cluster.run(3000);
+  cluster.kill(3);
+  await cluster.run(3000);
+  expect(host.explain()[0]?.remedy).toContain("first add a host");
+  await cluster.done(host.members.remove(3));
+  await cluster.run(5000);
+  expect(said(host)).toEqual([
+    'warning copies_missing: Copies are missing in 2 groups ("a", "b"). "a" has 2 of 3, and stops if one of its hosts fails.',
+  ]);
+  expect(host.inspector.diagnose().troubles).toMatchObject([{ name: "a" }, { name: "b" }]);
+  await cluster.add(4, { groups: () => words });
+  await cluster.until(() => host.explain().length === 0);
+  expect(host.status().groups.map(({ hosts }) => hosts)).toEqual([
+    [1, 2, 4],
+    [1, 2, 4],
+  ]);
+});
+
+test("the default of three copies is no finding on two hosts, but a number that the program gave is", async () => {
+  const cluster = await Cluster.start(2, { groups: () => words });
+  const host = cluster.node(1);
+  await cluster.done(host.replica("usual", { create: true }));
+  await cluster.done(host.replica("wide", { create: true, copies: 5 }));
+  await cluster.run(5000);
+  expect(host.explain()).toMatchObject([{ code: "copies_missing", groups: ["wide"] }]);
+});
+
 test("a spread that the program has made uneven is told", async () => {
   const cluster = await Cluster.start(2);
   const create = (name: string): Promise<unknown> =>

@@ -49,7 +49,11 @@ export function exitStatusOfHosts(reports: readonly HostsReport[]): number {
 
 function isHealthy({ isReady, hosts, groups, findings }: HostsAnswer): boolean {
   const isKnown = hosts.every(({ hasAnswered }) => hasAnswered);
-  return isReady && isKnown && findings.length === 0 && groups.every(({ tone }) => tone === "good");
+  // Such a group can still lose a copy, and may wait for another host for good.
+  const isSafe = findings.every(
+    ({ code, severity }) => code === "copies_missing" && severity === "info",
+  );
+  return isReady && isKnown && isSafe && groups.every(({ tone }) => tone === "good");
 }
 
 /** A line for each endpoint, and then what the first host that is not well has gathered, or else the first host. */

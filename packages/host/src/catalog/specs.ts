@@ -5,7 +5,8 @@ import { nameProblem } from "@quorate/wire";
 import { hostIdMax } from "../api/ids.ts";
 import { copyCountMax, type GroupSpec, nameBytesMax, shardCountMax } from "./state.ts";
 
-const copyCountDefault = 3;
+/** How many copies a group has unless the program says otherwise, once there are that many hosts. */
+export const copyCountDefault = 3;
 
 /** What the options of a group, or of shards, say about its place. */
 export interface PlaceOptions {

@@ -22,6 +22,7 @@ export function causesIn(facts: HostFacts, catalog: ReplicaStatus): Finding[] {
     ...unclaimed(facts, catalog),
     ...failed(facts),
     ...lostLogs(facts),
+    ...missingCopies(facts),
     ...moves(facts),
     ...unplaceable(facts),
     ...unevenSpread(facts),
@@ -72,7 +73,8 @@ function hostsDown(facts: HostFacts, catalog: ReplicaStatus): Finding[] {
         (lacksMajority
           ? "No data is lost as long as the disks of a majority of each group come back. " +
             `If they are lost for good, ${wayBack}`
-          : "If a host is gone for good, call members.remove or run quorate member remove: the others then replace its copies."),
+          : "If a host is gone for good, first add a host with a new id. Then call members.remove or run " +
+            "quorate member remove, which moves the copies of the lost host to hosts that have none of their group."),
       peers,
       ...listing([...stopped, ...bare]),
     },
@@ -155,6 +157,34 @@ function lostLogs({ id, groups }: HostFacts): Finding[] {
       remedy: `Check the disk of host ${id}. A new copy needs a majority of the group, and of the catalog.`,
       subject: "lost",
       ...listing(lacking),
+    },
+  ];
+}
+
+/** Groups that have fewer copies than they were given, and get none right now. */
+function missingCopies({ hosts: all, groups }: HostFacts): Finding[] {
+  const short = groups.filter(
+    ({ hosts, wantedCount, move }) =>
+      hosts.length > 0 && hosts.length < wantedCount && move === undefined,
+  );
+  const [worst] = short.toSorted((a, b) => a.hosts.length - b.hosts.length);
+  if (worst === undefined) return [];
+  const isBare = spareOf(worst.hosts, new Set()) === 0;
+  const mayGrow = all.some(
+    ({ id, isAlive, isDrained }) =>
+      isAlive && !isDrained && !worst.hosts.includes(id) && !worst.declined.includes(id),
+  );
+  return [
+    {
+      code: "copies_missing",
+      severity: isBare ? "warning" : "info",
+      message:
+        `Copies are missing in ${groupsNamed(short)}. ${JSON.stringify(worst.name)} has ${worst.hosts.length} of ` +
+        `${worst.wantedCount}${isBare ? ", and stops if one of its hosts fails" : ""}.`,
+      remedy: mayGrow
+        ? "Wait until the hosts have made the copies, a few at a time."
+        : "Start a host with a new id, and call members.add or run quorate member add. It then gets the copies.",
+      ...listing(short),
     },
   ];
 }

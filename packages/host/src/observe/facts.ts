@@ -22,6 +22,8 @@ export interface GroupFacts extends Omit<HostStatus["groups"][number], "isMoving
   /** The hosts whose copies have lost their logs, and those that say that they cannot run one. */
   readonly lost: readonly NodeId[];
   readonly declined: readonly NodeId[];
+  /** How many copies it should have. */
+  readonly wantedCount: number;
   /** Whether the program has chosen its hosts. */
   readonly isPinned: boolean;
   readonly move: MoveFacts | undefined;

@@ -14,6 +14,7 @@ import type { Requests } from "../api/ports.ts";
 import type { HostStatus } from "../api/status.ts";
 import type { Catalog } from "../catalog/catalog.ts";
 import { groupsInUse } from "../catalog/retirement.ts";
+import { copyCountDefault } from "../catalog/specs.ts";
 import { type GroupRecord, hostsOf, nameOf, votersOf } from "../catalog/state.ts";
 import { aboutCopy } from "../routing/errors.ts";
 import { emptiedHosts, findingForHosts } from "./advice.ts";
@@ -178,7 +179,11 @@ export class Inspector implements HostInspector {
 
   #facts(groups: readonly GroupRecord[] = groupsInUse(this.#deps.catalog.state)): HostFacts {
     const { id, catalog, links } = this.#deps;
-    const hosts = this.catalog.members.list().members.map(({ id: host, address }) => ({
+    const { members, removed } = this.catalog.members.list();
+    // By default, a group has a copy on each host of a cluster that has never had enough of them.
+    const defaultCount =
+      members.length + removed.length < copyCountDefault ? members.length : copyCountDefault;
+    const hosts = members.map(({ id: host, address }) => ({
       id: host,
       address,
       isAlive: links.isAlive(host),
@@ -187,11 +192,11 @@ export class Inspector implements HostInspector {
     return {
       id,
       hosts,
-      groups: groups.map((group) => this.#factsOf(group)),
+      groups: groups.map((group) => this.#factsOf(group, defaultCount)),
     };
   }
 
-  #factsOf(record: GroupRecord): GroupFacts {
+  #factsOf(record: GroupRecord, defaultCount: number): GroupFacts {
     const { id, copies, move, declined, named } = record;
     const local = this.#deps.copies.find(id);
     const [hosts, journal] = [hostsOf(record), this.#deps.journals.of(id)];
@@ -209,6 +214,8 @@ export class Inspector implements HostInspector {
       leader: hostOf(journal?.leader ?? none),
       lost: copies.filter((copy) => copy.state === "lost").map(({ node }) => hostOf(node)),
       declined,
+      wantedCount:
+        named.copies === copyCountDefault && named.hosts.length === 0 ? defaultCount : named.copies,
       isPinned: named.hosts.length > 0,
       move: move && { from: hostOf(move.from), to: hostOf(move.to), isOverdue },
       state,

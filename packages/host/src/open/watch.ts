@@ -224,7 +224,7 @@ function unheard(
 ): RaftError {
   const remedy = lacksMajority
     ? `start it, since a group or the catalog has no majority. If too many hosts are lost for good, ${wayBack}`
-    : `start it, or call members.remove(${host}) if it is lost, so that its copies are made again. The command for that is quorate member remove ${host}`;
+    : `start it. If it is lost, first add a host with a new id, and then call members.remove(${host}), so that its copies are made again. The command for that is quorate member remove ${host}`;
   return new RaftError(
     "unavailable",
     `host ${self} does not hear host ${host}${reason === undefined ? "" : ` (${reason})`}: ${remedy}`,

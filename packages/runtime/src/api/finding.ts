@@ -80,6 +80,7 @@ export const findingCodes = [
   "no_spare_voter",
   "state_on_one_voter",
   "voters_not_spread",
+  "copies_missing",
   "copies_not_spread",
   // Why calls are refused, or wait.
   "step_failed",

@@ -34,6 +34,7 @@ const findings: readonly (readonly [Section, ...FindingCode[]])[] = [
     "catalog_unavailable",
     "host_starting",
     "copy_unclaimed",
+    "copies_missing",
     "copies_not_spread",
     "move_under_way",
   ],
