@@ -1,4 +1,5 @@
 import { explain } from "@quorate/runtime";
+import { LiveQueries } from "@quorate/typed";
 import { expect, test } from "vitest";
 import { longTest } from "../../../scripts/suite/effort.ts";
 import { Linked, tickMs, timeoutMs } from "./linked.ts";
@@ -36,6 +37,22 @@ test("idle groups have no timers, send nothing, and nothing seems wrong with the
   expect(await world.timerCounts(5000)).toEqual(without);
   expect(world.sent.filter(({ bundle }) => bundle.parcels.length > 0 || bundle.cards)).toEqual([]);
   for (const id of world.ids) expect(explain(world.copy(1, id).replica.status())).toEqual([]);
+});
+
+test("a live query leaves its group idle, and still notices that its copy is cut off", async () => {
+  const world = await idleGroup();
+  const { replica } = world.copy(1, 2);
+  const encode = (): Uint8Array => new Uint8Array();
+  const live = new LiveQueries({ replica, clock: world.clock, probe: undefined, encode });
+  const answers = live.follow({ key: "", name: "", query: undefined }, { needsLeader: true });
+  let [answerCount, failure]: [number, unknown] = [0, undefined];
+  Array.fromAsync(answers, () => answerCount++).catch((error: unknown) => (failure = error));
+  await world.until(() => answerCount > 0, tickMs);
+  await world.untilIdle();
+  expect(await world.talking(10 * timeoutMs)).toEqual([]);
+  world.delaysOf = (from, to) => (from === 2 || to === 2 ? [] : [0]);
+  await world.run(10 * timeoutMs, tickMs);
+  expect(failure).toMatchObject({ code: "unavailable" });
 });
 
 longTest(

@@ -1,4 +1,4 @@
-import { get, type IncomingMessage } from "node:http";
+import { get, type IncomingMessage, ServerResponse } from "node:http";
 import { text } from "node:stream/consumers";
 import { EventReader } from "@quorate/client/internal";
 import type { RawChange } from "@quorate/store";
@@ -153,4 +153,26 @@ test("a read-only token lists and watches until it is withdrawn", async () => {
   expect(await text(ending)).toContain("unknown token");
   await node.ask("PUT /v1/kv/a", "x", writes);
   await eventsUntil(staying, ({ change }) => change !== undefined);
+});
+
+longTest("streams take turns with the replica, and the slowest end if too much waits", async () => {
+  const node = await served();
+  const streams = [];
+  for (let count = 0; count < 60; count++) streams.push(await open(node, "prefix=k&previous"));
+  for (const stream of streams) stream.on("error", () => {});
+  let [inRow, inRowMax] = [0, 0];
+  const { write } = ServerResponse.prototype;
+  const spy = vi.spyOn(ServerResponse.prototype, "write");
+  onTestFinished(() => spy.mockRestore());
+  spy.mockImplementation(function (this: ServerResponse, ...args) {
+    spy.mockClear();
+    if ((args[0] as string).length > 1e6 && inRow++ === 0) setImmediate(() => (inRow = 0));
+    inRowMax = Math.max(inRowMax, inRow);
+    return write.apply(this, args);
+  });
+  // Each of these bytes takes six in JSON.
+  for (const _ of [1, 2]) await node.ask("PUT /v1/kv/k", "\u0001".repeat(1_000_000));
+  await until("some streams have ended", () => node.member.status().watchCount < 60, 20_000);
+  expect(inRowMax).toBeLessThan(5);
+  expect(node.member.status().watchCount).toBeGreaterThan(0);
 });

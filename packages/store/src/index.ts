@@ -145,3 +145,4 @@ export { guardRead, mayRead } from "./state/guard.ts";
 export type { View } from "./state/view.ts";
 export { changeBytesOf, WatchBudget } from "./watches/budget.ts";
 export { WatchQueue } from "./watches/queue.ts";
+export { TimeSlicer } from "./tree/work.ts";

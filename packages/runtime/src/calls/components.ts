@@ -47,7 +47,8 @@ export class CallComponents {
   }
 
   get needsTicks(): boolean {
-    return this.count > 0 || this.memory.isShort || this.admission.load.state !== "calm";
+    const isAwaited = this.count > this.reads.count || this.reads.oldest !== undefined;
+    return isAwaited || this.memory.isShort || this.admission.load.state !== "calm";
   }
 
   onTicks(lateMs: number): void {

@@ -145,11 +145,11 @@ export class Reads {
    * written, as a live query does, is held up by nothing, and does not count.
    */
   get oldest(): unknown {
-    if (this.#pending.size === 0) return undefined;
-    const next = this.#components.node.status().last.index + 1;
-    return this.#pending
-      .values()
-      .find((read) => read.readIndex !== next || read.readId !== none || this.#arrived.has(read));
+    for (const read of this.#pending) {
+      const isNext = read.readIndex === this.#components.node.lastIndex + 1;
+      if (!isNext || read.readId !== none || this.#arrived.has(read)) return read;
+    }
+    return undefined;
   }
 
   /** Accepts a read, which settles within `timeoutMs`. */

@@ -7,11 +7,21 @@ import {
   watchEndEvent,
   type WatchPosition,
 } from "@quorate/client/internal";
-import type { RawWatch, Revision, WatchBatch } from "@quorate/store";
+import type { RawWatch, Revision, TimeSlicer, WatchBatch } from "@quorate/store";
+import type { Backlog } from "./backlog.ts";
 import { endStream, isOpen, sendEvents } from "./event-stream.ts";
 
 /** How much text is written at once. */
 const chunkLength = 64 * 1024;
+
+/** About how many characters of events are made and written in a microsecond, and what a write costs besides. */
+const effort = { lengthPerUs: 200, writeUs: 20 };
+
+/** What all streams of a server share: the event loop, and the memory for events that wait. */
+export interface StreamShares {
+  readonly slicer: TimeSlicer;
+  readonly backlog: Backlog;
+}
 
 /** A watch that has begun. */
 export interface BegunWatch {
@@ -71,13 +81,16 @@ export class WatchStream {
   }
 
   /** Sends until the watches or the connection end. Rejects only because of a bug. */
-  async run(heartbeatMs: number): Promise<void> {
+  async run(heartbeatMs: number, { slicer, backlog }: StreamShares): Promise<void> {
     const response = this.#response;
     const timer = setInterval(() => this.#beat(), heartbeatMs).unref();
     try {
       for (let text = "retry: 1000\n"; isOpen(response); text = "") {
+        if (slicer.spend(0)) await slicer.rest();
         text += this.#nextChunk();
-        if (text !== "") await sendEvents(response, text);
+        slicer.add(effort.writeUs + text.length / effort.lengthPerUs);
+        if (text.length >= chunkLength) await this.#sendLarge(Buffer.from(text), backlog);
+        else if (text !== "") await sendEvents(response, text);
         else if (this.#sources.size === 0) response.end();
         else await new Promise<void>((resolve) => (this.#wake = resolve));
       }
@@ -96,6 +109,13 @@ export class WatchStream {
         this.#fail(source, error);
       }
     }
+  }
+
+  async #sendLarge(chunk: Uint8Array, backlog: Backlog): Promise<void> {
+    const reader = { events: this.#response, movedAtMs: performance.now() };
+    backlog.add(reader, chunk);
+    await sendEvents(this.#response, chunk);
+    backlog.shift(reader);
   }
 
   #add(events: Iterator<string, undefined>): void {

@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { setImmediate as nextIteration } from "node:timers/promises";
 import { ApiError } from "@quorate/client";
 import {
   apiErrorOf,
@@ -11,9 +12,10 @@ import {
   watchIn,
 } from "@quorate/client/internal";
 import { ignoreError } from "@quorate/core";
-import type { WatchRequest } from "@quorate/store";
+import { TimeSlicer, type WatchRequest } from "@quorate/store";
 import { clientAddressOf } from "./admission/client-address.ts";
 import type { HttpAnswer } from "./answer.ts";
+import { Backlog } from "./backlog.ts";
 import { endStream, streamHead } from "./event-stream.ts";
 import { catchUp, type KvReplica } from "./kv-calls.ts";
 import type { StoreCall } from "./store-calls.ts";
@@ -22,6 +24,9 @@ import { type BegunWatch, concernsOneWatch, WatchStream } from "./watch-stream.t
 /** How many watches all streams of a node may have together, and those of one client address. */
 const watchCountMax = 200_000;
 const watchesPerClientMax = 100_000;
+
+/** For how long the streams may write before the event loop turns, in microseconds. */
+const sliceUs = 4000;
 
 /** Which streams of watches a server keeps. */
 export interface WatchRules {
@@ -71,6 +76,10 @@ export class HttpWatches {
   readonly #replica: KvReplica;
   readonly #rules: WatchRules;
   readonly #open = new Map<ServerResponse, Entry>();
+  readonly #shares = {
+    slicer: new TimeSlicer(sliceUs, { defer: (work) => void nextIteration().then(work) }),
+    backlog: new Backlog(),
+  };
   #timer: NodeJS.Timeout | undefined;
   /** When the node last had all that the group had. */
   #caughtUpAt = 0;
@@ -155,7 +164,7 @@ export class HttpWatches {
     entry.stream = stream;
     return () => {
       stream.review();
-      return stream.run(heartbeatMs);
+      return stream.run(heartbeatMs, this.#shares);
     };
   }
 

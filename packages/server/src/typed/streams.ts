@@ -8,8 +8,8 @@ import {
   type SentCall,
 } from "@quorate/client/internal";
 import type { LiveAnswer, LiveProgress } from "@quorate/typed";
+import { Backlog } from "../http/backlog.ts";
 import { isOpen } from "../http/event-stream.ts";
-import { Backlog } from "./backlog.ts";
 import type { HiddenErrors } from "./hidden-errors.ts";
 import { Outbox } from "./outbox.ts";
 import { resultFor } from "./values.ts";
@@ -79,7 +79,10 @@ export class LiveStreams {
       signal.abort();
     });
     const head = Promise.withResolvers<void>();
-    const begin = (): Promise<unknown> => (head.resolve(), outbox.begin());
+    const begin = (): Promise<unknown> => {
+      head.resolve();
+      return outbox.begin();
+    };
     const progress = wantsProgress ? { begin, end: () => outbox.end() } : undefined;
     /** The calls whose first event does not exist yet, and those whose first event is not written yet. */
     const [unanswered, unsent] = [new Set(calls.keys()), new Set(calls.keys())];
@@ -112,7 +115,11 @@ export class LiveStreams {
       throw error;
     }
     void ended
-      .catch((error: unknown) => outbox.send(() => [endEvent(apiErrorOf(error, "read"))]))
+      .catch((error: unknown) => {
+        signal.abort();
+        unanswered.clear();
+        return outbox.send(() => [endEvent(apiErrorOf(error, "read"))]);
+      })
       .then(() => events.end());
     const bornAtMs = (): number =>
       unanswered.size > 0 ? performance.now() : unsent.size > 0 ? outbox.movedAtMs : sentAtMs;

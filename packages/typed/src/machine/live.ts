@@ -167,9 +167,8 @@ export class LiveQueries<Query, Answer> {
     feed.readers.delete(reader);
     const forget = (): unknown =>
       feed.readers.size === 0 && this.#feeds.get(feed.key) === feed && this.#feeds.delete(feed.key);
-    if (this.#turns.isSlow(feed.name))
-      this.#deps.clock.setTimer(lingerMs, forget).keepAlive?.(false);
-    else forget();
+    if (!this.#turns.isSlow(feed.name)) forget();
+    else this.#deps.clock.setTimer(lingerMs, forget).keepAlive?.(false);
     this.#readerCount -= 1;
     if (this.#readerCount > 0) return;
     this.#stop?.abort();

@@ -8,7 +8,7 @@ interface Reader {
   readonly events: { destroy(): unknown };
 }
 
-/** The answers that wait for the readers of one handler. An answer that waits for several counts once. */
+/** The answers that wait for the readers of one server or handler. An answer that waits for several counts once. */
 export class Backlog {
   readonly #answersOf = new Map<Reader, Uint8Array[]>();
   readonly #readerCounts = new Map<Uint8Array, number>();
