@@ -4,5 +4,11 @@ export {
   connect,
   type Connected,
   type ConnectOptions,
+  type LiveQueries,
+  liveQuery,
+  type LiveQuery,
+  type LiveSnapshot,
+  liveStatus,
   type RemoteCallOptions,
 } from "./typed/connect.ts";
+export type { LiveStatus, Subscribable } from "./typed/snapshots.ts";

@@ -22,6 +22,7 @@ import { jsonBody } from "../calls/request.ts";
 import { RetryingRequests } from "../calls/retrying.ts";
 import { withTimeLeft } from "../calls/scope.ts";
 import { fetchTransport, parseHandlerUrl } from "./fetch-transport.ts";
+import { type LiveStatus, Snapshots, type Subscribable } from "./snapshots.ts";
 import { RemoteWatches } from "./watches.ts";
 
 /** The options of `connect`. */
@@ -75,7 +76,7 @@ export type Connected<D extends Definition> = Omit<ReturnType<D["on"]>, "with" |
   with(options?: RemoteCallOptions): ReturnType<D["on"]>;
   /**
    * Returns the live queries, as `watch` of the definition does. A loop goes on at another endpoint if its own
-   * fails, or loses its leader. A client can have 256 loops at a time.
+   * fails, or loses its leader, and pauses in a hidden tab. A client can have 256 live queries at a time.
    */
   watch(options?: CallOptions): ReturnType<D["watch"]>;
 };
@@ -110,8 +111,67 @@ export function connect<D extends Definition>(
     methods(own, (name, args) => client.call(name, args, given));
   const watch = (given: CallOptions = {}): object =>
     methods({}, (name, args) => client.watch(name, args, given));
+  const connected = calls({}, { with: (given?: RemoteCallOptions) => calls(given), watch });
+  clients.set(connected, client);
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- only the server knows the functions
-  return calls({}, { with: (given?: RemoteCallOptions) => calls(given), watch }) as Connected<D>;
+  return connected as Connected<D>;
+}
+
+/** What a live query knows at one moment. */
+export interface LiveSnapshot<Data> {
+  /** The latest answer. It is undefined before the first, and while the query throws. */
+  readonly data: Data | undefined;
+  /** What the query has thrown in the present state, or the error that has ended the live query. */
+  readonly error: unknown;
+  /** False before the first answer, without a server, in a hidden tab, and once an error has ended the live query. */
+  readonly isCurrent: boolean;
+}
+
+/** A live query that runs while it has subscribers. */
+export interface LiveQuery<Data> extends Subscribable<LiveSnapshot<Data>> {
+  /** Is equal for live queries with the same name and arguments. */
+  readonly key: string;
+}
+
+/** The live queries of a client, by name. */
+export type LiveQueries<Client extends { watch(): unknown }> = {
+  [Name in keyof ReturnType<Client["watch"]>]: ReturnType<Client["watch"]>[Name] extends (
+    ...args: infer Args
+  ) => AsyncIterable<infer Data>
+    ? { args: Args; data: Data }
+    : never;
+};
+
+/**
+ * Returns the query `name` of a client as an object for a user interface. Nothing is sent until somebody
+ * subscribes, so a server can render its first snapshot. Throws `invalid_argument` unless `args` are plain data.
+ *
+ * Unlike a loop over `watch`, it has no timeout, and goes on if the query throws. After an error that has ended it,
+ * it begins anew once all subscribers have left, and another comes.
+ */
+export function liveQuery<
+  Client extends { watch(): unknown },
+  Name extends keyof LiveQueries<Client> & string,
+>(
+  client: Client,
+  name: Name,
+  ...args: LiveQueries<Client>[Name]["args"]
+): LiveQuery<LiveQueries<Client>[Name]["data"]> {
+  return clientOf(client).live(name, args);
+}
+
+/** Tells whether the live queries of a client are current. Always returns the same object for one client. */
+export function liveStatus(client: { watch(): unknown }): Subscribable<LiveStatus> {
+  return clientOf(client).status;
+}
+
+/** A client has no further methods, since a definition may have a function of any name. */
+const clients = new WeakMap<object, TypedClient>();
+
+function clientOf(connected: object): TypedClient {
+  const client = clients.get(connected);
+  if (client !== undefined) return client;
+  throw new RaftError("invalid_argument", "the client must be a result of connect");
 }
 
 /** An object with the methods in `own`, and one for every other name. It is not taken for a promise. */
@@ -187,6 +247,37 @@ class TypedClient {
     checkOptions(options, "watch");
     for await (const result of this.#watches.follow({ name, data: dataOf(name, args) }, options)) {
       yield valueOf(decodeTypedResult(result, this.#errors));
+    }
+  }
+
+  get status(): Subscribable<LiveStatus> {
+    return this.#watches.status;
+  }
+
+  live(name: string, args: readonly unknown[]): LiveQuery<unknown> {
+    const call = { name, data: dataOf(name, args) };
+    const first = { data: undefined, error: undefined, isCurrent: false };
+    const snapshots: Snapshots<LiveSnapshot<unknown>> = new Snapshots(first, () => {
+      let last: Uint8Array | undefined;
+      snapshots.update({ error: undefined });
+      const leave = this.#watches.listen(call, ({ latest, failure, isCurrent = false }) => {
+        if (latest !== undefined && latest !== last) snapshots.update(this.#shown((last = latest)));
+        snapshots.update({ isCurrent, ...(failure !== undefined && { error: failure }) });
+      });
+      return () => {
+        leave();
+        snapshots.update({ isCurrent: false });
+      };
+    });
+    const { subscribe, getSnapshot } = snapshots;
+    return { key: `${name} ${call.data}`, subscribe, getSnapshot };
+  }
+
+  #shown(result: Uint8Array): Omit<LiveSnapshot<unknown>, "isCurrent"> {
+    try {
+      return { data: valueOf(decodeTypedResult(result, this.#errors)), error: undefined };
+    } catch (error) {
+      return { data: undefined, error };
     }
   }
 

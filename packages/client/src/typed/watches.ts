@@ -1,164 +1,113 @@
-import { ignoreError, isTransient, messageOf, RaftError, sameBytes } from "@quorate/core";
-import { type CallOptions, type Scope, WaitQueue } from "@quorate/runtime";
-import { eventsIn, eventStreamType, type ServerEvent } from "../api/event-parser.ts";
-import { JsonFields } from "../api/json-fields.ts";
-import { raftErrorOf } from "../api/raft-error.ts";
-import { RequestSignal } from "../api/request-signal.ts";
-import { dataIn, watchCountMax } from "../api/typed.ts";
-import { utf8 } from "../api/utf8.ts";
-import { badAnswer, decodeRefusal } from "../calls/decode.ts";
-import { bodyBytesUsual, jsonBody, resultBytesMax, type Served } from "../calls/request.ts";
+import { RaftError, sameBytes } from "@quorate/core";
+import { type CallOptions, WaitQueue } from "@quorate/runtime";
+import { watchCountMax } from "../api/typed.ts";
+import { bodyBytesUsual } from "../calls/request.ts";
 import type { RetryingRequests } from "../calls/retrying.ts";
 import { networkScope } from "../calls/scope.ts";
+import { type LiveStatus, Snapshots } from "./snapshots.ts";
+import type { News, Reader } from "./watch-stream.ts";
+import { WatchStreams } from "./watch-streams.ts";
 
-/** A server that sends nothing for this many milliseconds is left for another. It sends a line every second. */
-const silenceMs = 4000;
-/** How long one request for a stream is tried, in milliseconds. */
-const openingMs = 10_000;
-/** The pause after a stream has failed, in milliseconds. */
-const retryMs = 100;
+const page: { readonly document?: EventTarget & { readonly hidden: boolean } } & object =
+  globalThis;
 
-/** One loop over a live query. */
-interface Reader {
-  readonly call: { readonly name: string; readonly data: string };
-  readonly waiters: WaitQueue;
-  latest: Uint8Array | undefined;
-  failure: unknown;
-}
-
-/**
- * The live queries of one client. They share one stream, since a browser allows only six connections to a server.
- * The stream is replaced whenever it ends or a query is added. Each stream begins with linearizable reads, and the
- * one before it is no longer read, so no answer is older than an earlier one.
- */
+/** The live queries of one client. They pause while their tab is hidden, since all tabs share six connections. */
 export class RemoteWatches {
+  readonly status: Snapshots<LiveStatus> = new Snapshots<LiveStatus>({ isCurrent: true });
   readonly #requests: RetryingRequests;
-  readonly #path: string;
-  readonly #readers = new Set<Reader>();
-  /** Ends the work on the present list of readers. */
-  #stop = new RequestSignal();
-  /** Why the last attempt to get a stream has failed. */
-  #reason = "";
+  readonly #streams: WatchStreams;
+  readonly #known = new Map<Reader, News>();
+  /** The queries that have fallen behind, or have failed. */
+  readonly #behind = new Set<Reader>();
 
   constructor(requests: RetryingRequests, path: string) {
     this.#requests = requests;
-    this.#path = path;
+    this.#streams = new WatchStreams(requests, path);
+  }
+
+  /**
+   * Follows a query until the returned function is called, and gives `onNews` all that is known after each change.
+   * An answer that equals the one before it is the same object.
+   */
+  listen(call: Reader["call"], onNews: (news: News) => void): () => void {
+    const tell = (news: News): void => {
+      const before = this.#known.get(reader);
+      if (before === undefined || before.failure !== undefined) return;
+      const isSame = before.latest && news.latest && sameBytes(before.latest, news.latest);
+      const known = { ...before, ...news, ...(isSame === true && { latest: before.latest }) };
+      this.#known.set(reader, known);
+      if (known.failure !== undefined) this.#streams.delete(reader);
+      onNews(known);
+      this.#note(reader);
+    };
+    const reader: Reader = { call, cutCount: 0, tell };
+    const refusal = this.#refusalOf(call);
+    this.#known.set(reader, {});
+    page.document?.addEventListener("visibilitychange", this.#onVisibility);
+    if (refusal === undefined) this.#start(reader);
+    else tell({ failure: refusal, isCurrent: false });
+    return () => {
+      this.#known.delete(reader);
+      this.#streams.delete(reader);
+      this.#note(reader);
+      if (this.#known.size > 0) return;
+      page.document?.removeEventListener("visibilitychange", this.#onVisibility);
+    };
   }
 
   /** Yields the encoded results of a query, until the signal aborts. The timeout applies to the first. */
   async *follow(call: Reader["call"], options: CallOptions): AsyncGenerator<Uint8Array, void> {
-    let scope = this.#requests.scopeOf(options);
-    if (this.#readers.size >= watchCountMax) {
-      throw new RaftError("busy", `a client can follow ${watchCountMax} queries: end some first`);
-    }
-    const calls = [call, ...Array.from(this.#readers, (other) => other.call)];
-    if (calls.reduce((sum, { data }) => sum + data.length, 0) > bodyBytesUsual) {
-      throw new RaftError(
-        "too_large",
-        "the arguments of a client's live queries have at most 384 KiB together",
-      );
-    }
-    const reader: Reader = {
-      call,
-      waiters: new WaitQueue(),
-      latest: undefined,
-      failure: undefined,
-    };
-    this.#readers.add(reader);
-    this.#stop.abort();
-    void this.#keepStream((this.#stop = new RequestSignal()));
+    const [timeless, waiters] = [networkScope(options.signal), new WaitQueue()];
+    let first = this.#requests.scopeOf(options);
+    let known: News = {};
+    const leave = this.listen(call, (news) => {
+      known = news;
+      waiters.notify();
+    });
+    const what = (): string => `the first answer${known.reason ? ` (${known.reason})` : ""}`;
     try {
-      for (let last: Uint8Array | undefined; scope.isRunning;) {
-        const { latest, failure } = reader;
-        if (latest !== undefined && (last === undefined || !sameBytes(latest, last))) {
-          scope = networkScope(options.signal);
-          yield (last = latest);
-        } else if (failure === undefined) await this.#untilNews(reader, scope);
+      for (let last: Uint8Array | undefined; timeless.isRunning;) {
+        if (known.latest !== undefined && known.latest !== last) yield (last = known.latest);
         // oxlint-disable-next-line typescript/only-throw-error -- it is thrown as it was caught
-        else throw failure;
-      }
-    } catch (error) {
-      if (scope.isRunning) throw error;
-    } finally {
-      this.#readers.delete(reader);
-      if (this.#readers.size === 0) this.#stop.abort();
-    }
-  }
-
-  #untilNews({ waiters }: Reader, scope: Scope): Promise<unknown> {
-    const what = (): string => `the first answer${this.#reason && ` (${this.#reason})`}`;
-    return scope.wait(what, (resolve, reject) => waiters.add(() => true, resolve, reject));
-  }
-
-  async #keepStream(signal: RequestSignal): Promise<void> {
-    const scope = networkScope(signal);
-    // Queries that begin together share their first request.
-    await scope.sleep(0);
-    while (scope.isRunning) {
-      const readers = [...this.#readers].filter(({ failure }) => failure === undefined);
-      if (readers.length === 0) return;
-      try {
-        await this.#read(await this.#open(readers, signal), readers, scope);
-      } catch (thrown) {
-        const error = raftErrorOf(thrown);
-        if (!scope.isRunning) return;
-        this.#reason = messageOf(error);
-        if (isTransient(error)) await scope.sleep(retryMs);
-        else for (const reader of readers) tell(reader, { failure: error });
-      }
-    }
-  }
-
-  #open(readers: readonly Reader[], signal: RequestSignal): Promise<Served> {
-    const body = jsonBody({ calls: readers.map(({ call }) => call) });
-    return this.#requests.call(
-      { method: "POST", path: this.#path, body, isRead: true, need: "ready", lane: "stream" },
-      { signal, timeoutMs: openingMs, onFailure: (reason) => (this.#reason = reason) },
-    );
-  }
-
-  /** Resolves when the stream has had its time, and rejects if it ends in any other way. */
-  async #read(reply: Served, readers: readonly Reader[], scope: Scope): Promise<void> {
-    const { stream, endpoint, headers } = reply;
-    try {
-      if (!stream || headers["content-type"]?.startsWith(eventStreamType) !== true) {
-        throw badAnswer({ ...reply, method: "GET" });
-      }
-      const chunks = eventsIn(stream, resultBytesMax);
-      // An event for no query says that this server cannot go on.
-      for (let isSound = false; ;) {
-        const chunk = await scope.within(silenceMs, chunks.next().catch(ignoreError));
-        if (!scope.isRunning) return;
-        if (chunk?.done === true && isSound) return;
-        if (chunk?.done !== false) break;
-        for (const event of chunk.value) {
-          isSound = event.id !== "";
-          dispatch(event, readers);
+        else if (known.failure !== undefined) throw known.failure;
+        else {
+          const isHidden = page.document?.hidden === true;
+          const scope = isHidden || last !== undefined ? timeless : first;
+          await scope.wait(what, (resolve, reject) => waiters.add(() => true, resolve, reject));
+          if (isHidden) first = this.#requests.scopeOf(options);
         }
       }
-      this.#requests.forget(endpoint);
-      throw new RaftError("unavailable", `${endpoint.origin} has ended the stream`);
+    } catch (error) {
+      if (timeless.isRunning) throw error;
     } finally {
-      stream?.destroy();
+      leave();
     }
   }
-}
 
-/** The id of an event is the place of its query in the request. */
-function dispatch({ name, id, data }: ServerEvent, readers: readonly Reader[]): void {
-  const reader = id === "" ? undefined : readers[Number(id)];
-  if (reader === undefined) return;
-  if (name === "message") tell(reader, { latest: dataIn(JsonFields.parse(data)) });
-  if (name !== "end") return;
-  const refusal = decodeRefusal({
-    method: "GET",
-    status: 200,
-    headers: {},
-    body: utf8.encode(data),
-  });
-  tell(reader, { failure: raftErrorOf(refusal) });
-}
+  #refusalOf(call: Reader["call"]): RaftError | undefined {
+    const running = [...this.#known].filter(([, { failure }]) => failure === undefined);
+    if (running.length >= watchCountMax) {
+      return new RaftError("busy", `a client can follow ${watchCountMax} queries: end some first`);
+    }
+    const bytes = running.reduce((sum, [other]) => sum + other.call.data.length, call.data.length);
+    const reason = "the arguments of a client's live queries have at most 384 KiB together";
+    return bytes > bodyBytesUsual ? new RaftError("too_large", reason) : undefined;
+  }
 
-function tell(reader: Reader, news: Partial<Pick<Reader, "latest" | "failure">>): void {
-  Object.assign(reader, news).waiters.notify();
+  readonly #onVisibility = (): void => {
+    for (const [reader, { failure }] of this.#known) if (failure === undefined) this.#start(reader);
+  };
+
+  #start(reader: Reader): void {
+    const isHidden = page.document?.hidden === true;
+    this.#streams.delete(reader);
+    if (!isHidden) this.#streams.add(reader);
+    reader.tell(isHidden ? { isCurrent: false } : {});
+  }
+
+  #note(reader: Reader): void {
+    if (this.#known.get(reader)?.isCurrent === false) this.#behind.add(reader);
+    else this.#behind.delete(reader);
+    this.status.update({ isCurrent: this.#behind.size === 0 });
+  }
 }
