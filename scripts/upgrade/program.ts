@@ -21,10 +21,11 @@ else await main();
 
 /**
  * No command starts a host. So since there are hosts, a program can also import the module as `quorate`, and as
- * `quorate/sqlite` if the revision has that.
+ * `quorate/sqlite` and `quorate/connect` if the revision has those.
  */
 function launcherAndLibrary(folder: string): string {
-  const entries = ["./packages/app/src/index.ts", "./packages/app/src/sqlite.ts"]
+  const entries = ["app/src/index.ts", "app/src/sqlite.ts", "client/src/connect.ts"]
+    .map((path) => `./packages/${path}`)
     .filter((path) => existsSync(join(folder, path)))
     .map((path) => `export * from "${path}";`);
   return `import { realpathSync } from "node:fs";
