@@ -3,9 +3,12 @@ import type { Locator, Page } from "playwright-core";
 import { expect, onTestFinished, test } from "vitest";
 import { startShop } from "../../../scripts/dashboard/application.ts";
 import { testProcesses } from "../../../scripts/processes/of-test.ts";
-import { connectStore } from "../../app/src/index.ts";
+import { connectStore, startReplica } from "../../app/src/index.ts";
 import { listening, memoryStore } from "../../app/test/mounts.ts";
 import { addOwn, startOwn } from "../../app/test/own-replicas.ts";
+import { anySql, notesTable } from "../../app/test/sqlite/databases.ts";
+import { freePorts } from "../../node/src/index.ts";
+import { temporaryDirectory } from "../../node/test/processes.ts";
 import { formingGroup } from "../../cli/test/served-instances.ts";
 import { createDashboard } from "../../server/src/index.ts";
 import { expectAccessible, openPage } from "./browser.ts";
@@ -125,4 +128,46 @@ test("the page of a replica with its own state machine has neither keys nor lock
   await expectAccessible(page);
   await card(page, "Memory").getByRole("link").press("Enter");
   await verdict(page, /leads in term \d+/);
+});
+
+test("a database shows its size and its steps, and a removed replica names no leader and offers no change", async () => {
+  const cluster = Object.fromEntries(
+    (await freePorts(2)).map((port, place) => [place + 1, `127.0.0.1:${port}`]),
+  );
+  const stateMachine = anySql(notesTable, "INSERT INTO notes VALUES (1, zeroblob(3e6))");
+  const start = async (id: number) => {
+    const replica = await startReplica({
+      id,
+      cluster,
+      dataDir: await temporaryDirectory(),
+      stateMachine,
+      onError() {},
+    });
+    onTestFinished(() => replica.close());
+    return replica;
+  };
+  const [first, second] = await Promise.all([start(1), start(2)]);
+  const patient = { timeoutMs: 120_000 };
+  await stateMachine.on(second, patient).write("SELECT 1");
+  const dashboard = createDashboard(second, { access: (_) => "change" });
+  const { url } = await listening((request, response) => void dashboard(request, response));
+  const page = await openPage(`${url}/admin`, { expectedErrors: [/status of 410/] });
+  await sees(card(page, "Database"), /^\d+\.\d MiB on disk$/);
+  await sees(card(page, "Database"), "2 of 2 steps have run");
+
+  await page.getByRole("link", { name: "Details", exact: true }).click();
+  await page.getByRole("button", { name: "Hand leadership over…" }).waitFor();
+  await first.members.remove(2, patient);
+  await verdict(page, /has been removed/);
+  expect(await page.getByRole("button", { name: /Remove|Add|Hand/ }).count()).toBe(0);
+  await page.getByRole("link", { name: "Overview", exact: true }).click();
+  expect([second.status().leader, await card(page, "Members").innerText()]).toEqual([
+    0,
+    expect.not.stringContaining("leader"),
+  ]);
+  const dryRun = await page.request.post(`${url}/admin/v1/members`, {
+    data: { kind: "remove", id: 1, dryRun: true },
+  });
+  expect(await dryRun.json()).toMatchObject({ code: "removed" });
+  await page.close();
 });

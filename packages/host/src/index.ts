@@ -51,3 +51,4 @@ export { openHost } from "./open/open-host.ts";
 export { decodeReply, decodeRouted, encodeReply, encodeRouted } from "./routing/codec.ts";
 export { decodeThrown, encodeThrown } from "./routing/values.ts";
 export { errorForHosts } from "./observe/advice.ts";
+export { findingForHosts } from "./observe/advice.ts";

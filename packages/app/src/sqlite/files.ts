@@ -1,3 +1,4 @@
+import { statSync } from "node:fs";
 import { readdir, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { ignoreError, type LogIndex } from "@quorate/core";
@@ -27,6 +28,7 @@ export class DatabaseFiles {
   readonly #withdrawFolder: () => void;
   #number: number;
   #file: DatabaseFile;
+  #measured = { atMs: -Infinity, bytes: 0 };
 
   /** Opens the database in `dir`, which is created if there is none. Rejects with `corrupt` or `storage_failed`. */
   static async open(dir: string): Promise<DatabaseFiles> {
@@ -74,6 +76,15 @@ export class DatabaseFiles {
   /** Roughly how much memory the connection takes, with its part of the caches of pages. */
   get memoryBytes(): number {
     return memoryBytesOf(this.#file.connection.database);
+  }
+
+  /** The size of the file and its `-wal` file, as of the last second. A status may be asked for at every call. */
+  get diskBytes(): number {
+    if (performance.now() - this.#measured.atMs > 1000) {
+      const [file, wal] = ["", "-wal"].map((ending) => sizeOf(this.#file.path + ending));
+      this.#measured = { atMs: performance.now(), bytes: (file ?? 0) + (wal ?? 0) };
+    }
+    return this.#measured.bytes;
   }
 
   isDeleted(): Promise<boolean> {
@@ -134,5 +145,14 @@ export class DatabaseFiles {
 
   #path(number: number): string {
     return join(this.#dir, `${number}.sqlite`);
+  }
+}
+
+/** Undefined if the file is gone, or the disk fails, which the replica finds out elsewhere. */
+function sizeOf(path: string): number | undefined {
+  try {
+    return statSync(path).size;
+  } catch (error) {
+    return ignoreError(error);
   }
 }

@@ -175,6 +175,10 @@ class SqliteMachine
     super(definition, platform, sqliteFormats);
     this.#files = files;
     this.#alerts = new Alerts({ windowMs: 60_000 }, platform.clock);
+    this.registry.database = () => {
+      const doneStepCount = this.registry.steps.doneCount;
+      return { diskBytes: files.diskBytes, stepCount: definition.steps.length, doneStepCount };
+    };
   }
 
   /** Goes on from what the database has. Throws as `#load` does. */

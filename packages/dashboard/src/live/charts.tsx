@@ -1,6 +1,7 @@
 import type { LoadSample } from "@quorate/runtime";
 import type { VNode } from "preact";
-import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useContext, useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { ShownNaming } from "../parts/naming.ts";
 import type UPlot from "uplot";
 import { formatCount } from "../parts/format.ts";
 import { timeOfDay } from "./calls/words.ts";
@@ -66,6 +67,7 @@ interface ChartProps {
 }
 
 function Chart({ measure, series, library }: ChartProps): VNode {
+  const { labelOf } = useContext(ShownNaming);
   const { times, lines } = series;
   const box = useRef<HTMLDivElement>(null);
   const plot = useRef<UPlot | undefined>(undefined);
@@ -110,7 +112,7 @@ function Chart({ measure, series, library }: ChartProps): VNode {
             <svg viewBox="0 0 22 4" aria-hidden="true" style={{ color: `var(${colorOf(at)})` }}>
               <path d="M0 2h22" stroke-dasharray={dashes[at % dashes.length]?.join(" ")} />
             </svg>
-            <span class="muted">n{id}:</span>{" "}
+            <span class="muted">{labelOf(id)}:</span>{" "}
             {valueText(
               measure,
               pointed === undefined

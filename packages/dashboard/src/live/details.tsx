@@ -1,12 +1,14 @@
 import type { NodeId } from "@quorate/core";
 import type { Finding, FindingCode, Severity } from "@quorate/runtime";
 import type { VNode } from "preact";
-import { useMemo, useState } from "preact/hooks";
+import { useContext, useMemo, useState } from "preact/hooks";
+import { ShownNaming } from "../parts/naming.ts";
 import { Logs } from "../parts/logs.tsx";
 import { GroupMap } from "../parts/map.tsx";
 import { timeOfDay } from "./calls/words.ts";
 import { Charts } from "./charts.tsx";
 import { jobLink } from "./coordination/job-state.ts";
+import { Database } from "./database.tsx";
 import { FormingCards } from "./forming-cards.tsx";
 import { type GroupHistory, type MemberEvent, narrowed } from "./history.ts";
 import { visibleText } from "./keys/escapes.ts";
@@ -33,6 +35,7 @@ export function Details({ history, verdict, mayWrite }: DetailsProps): VNode {
   const [selected, setSelected] = useState<NodeId | undefined>(undefined);
   const { update, events } = history;
   const { forming, leader } = verdict;
+  const { title } = useContext(ShownNaming);
   const onSelect = (id: NodeId): void => setSelected(id === selected ? undefined : id);
   // Fifty logs or lines would tell nothing: of the learners, only the selected one is drawn.
   const { map, detailed, scene } = useMemo(() => {
@@ -51,7 +54,7 @@ export function Details({ history, verdict, mayWrite }: DetailsProps): VNode {
       {forming && <FormingCards group={forming} {...{ leader, selected, onSelect }} />}
       <div class="split scene">
         <section class="card">
-          <h2>{forming ? "Voters" : "Nodes"}</h2>
+          <h2>{forming ? "Voters" : `${title}s`}</h2>
           <GroupMap scene={map} selected={selected} onSelect={onSelect} />
         </section>
         <section class="card">
@@ -61,6 +64,7 @@ export function Details({ history, verdict, mayWrite }: DetailsProps): VNode {
       </div>
       <Charts history={detailed} />
       <Members update={update} verdict={verdict} selected={selected} mayWrite={mayWrite} />
+      <Database update={update} />
       <Events events={events} />
     </>
   );

@@ -1,7 +1,7 @@
+import { signal } from "@preact/signals";
 import { none } from "@quorate/core";
 import type { GroupSummary } from "@quorate/host";
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
 import { formatCount } from "../parts/format.ts";
 import { Pager } from "./calls/pager.tsx";
 import { counted } from "./calls/words.ts";
@@ -12,13 +12,13 @@ const pageLength = 10;
 const cellCountMax = 2048;
 const tones = ["error", "warning", "good"] as const;
 
-/** What was searched for outlasts a look at one group. */
-let lastSearch = "";
+/** What was searched for, and the page of the list, outlast a look at one group. */
+const place = signal({ search: "", page: 0 });
 
 /** The groups on the hosts: all in a grid, and a page of them in a list, those in trouble first. */
 export function HostGroups({ groups }: { readonly groups: readonly GroupSummary[] }): VNode {
-  const [search, setSearch] = useState(lastSearch);
-  const [wanted, setPage] = useState(0);
+  const { search, page: wanted } = place.value;
+  const setPage = (page: number): void => void (place.value = { search, page });
   const found = groups.filter(({ name }) => name.toLowerCase().includes(search.toLowerCase()));
   const urgent = tones.flatMap((tone) => found.filter((group) => group.tone === tone));
   const page = Math.max(0, Math.min(wanted, Math.ceil(found.length / pageLength) - 1));
@@ -38,10 +38,7 @@ export function HostGroups({ groups }: { readonly groups: readonly GroupSummary[
           spellcheck={false}
           autocapitalize="off"
           value={search}
-          onInput={({ currentTarget }) => {
-            setSearch((lastSearch = currentTarget.value));
-            setPage(0);
-          }}
+          onInput={({ currentTarget }) => (place.value = { search: currentTarget.value, page: 0 })}
         />
       </div>
       {found.length === 0 ? (

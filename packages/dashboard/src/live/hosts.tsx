@@ -32,7 +32,8 @@ function Headline({ update, isOld }: HostsProps): VNode {
   const has = (level: string): boolean =>
     findings.some(({ severity }) => severity === level) ||
     groups.some(({ tone }) => tone === level);
-  const tone = has("error") ? "error" : has("warning") ? "warning" : "good";
+  const isOutside = !hosts.some(({ id }) => id === update.reporter);
+  const tone = has("error") ? "error" : has("warning") || isOutside ? "warning" : "good";
   return (
     <section class={`card verdict is-${isOld ? "old" : tone}`} aria-label="Verdict">
       <span class="sign" aria-hidden="true">
@@ -49,11 +50,17 @@ function Headline({ update, isOld }: HostsProps): VNode {
         {leaderlessCount > 0 && (
           <strong>{counted(leaderlessCount, "group has", "groups have")} no leader. </strong>
         )}
-        <span>
-          {counted(groups.length, "group")} on {counted(hosts.length, "host")}
-          {leaderlessCount === 0 && groups.length > 1 && ", each with a leader"}.
-          {movingCount > 0 && ` ${formatCount(movingCount)} moving.`}
-        </span>
+        {isOutside ? (
+          <strong>
+            Host {update.reporter} waits to be added, so it cannot tell how the cluster is doing.
+          </strong>
+        ) : (
+          <span>
+            {counted(groups.length, "group")} on {counted(hosts.length, "host")}
+            {leaderlessCount === 0 && groups.length > 1 && ", each with a leader"}.
+            {movingCount > 0 && ` ${formatCount(movingCount)} moving.`}
+          </span>
+        )}
       </h2>
       <p class="row muted origin">
         <span>

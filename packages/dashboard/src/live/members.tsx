@@ -1,7 +1,8 @@
 import type { NodeId } from "@quorate/core";
 import type { GroupUpdate, MemberUpdate, ReplicaStatus } from "@quorate/runtime";
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useContext, useState } from "preact/hooks";
+import { ShownNaming } from "../parts/naming.ts";
 import { formatCount } from "../parts/format.ts";
 import { servedBy } from "../parts/served.ts";
 import { sentence, size } from "./calls/words.ts";
@@ -17,19 +18,9 @@ interface MembersProps {
   readonly mayWrite: boolean;
 }
 
-const columns = [
-  "Node",
-  "State",
-  "Role",
-  "Address",
-  "Version",
-  "Priority",
-  "Snapshot",
-  "Connected to",
-];
+const columns = ["State", "Role", "Address", "Version", "Priority", "Snapshot", "Connected to"];
 
 const formingColumns = [
-  "Node",
   "State",
   "Role",
   "Instance",
@@ -46,6 +37,7 @@ const howToAdd = "Instances join and leave by themselves: to add one, start it l
 export function Members({ update, verdict, selected, mayWrite }: MembersProps): VNode {
   const [operation, setOperation] = useState<Operation | undefined>(undefined);
   const { forming } = verdict;
+  const { title } = useContext(ShownNaming);
   const button = (label: string, next: Operation): VNode => (
     <button
       type="button"
@@ -92,7 +84,7 @@ export function Members({ update, verdict, selected, mayWrite }: MembersProps): 
       >
         <table>
           <thead>
-            <Head names={forming ? formingColumns : columns} mayWrite={mayWrite} />
+            <Head names={[title, ...(forming ? formingColumns : columns)]} mayWrite={mayWrite} />
           </thead>
           <tbody>{update.members.map(row)}</tbody>
         </table>
@@ -134,6 +126,7 @@ interface CellsProps {
 
 function Cells({ member, verdict, isWitness }: CellsProps): VNode {
   const { id, role, address, version, priority, status, silence } = member;
+  const { numberOf } = useContext(ShownNaming);
   const isLagging = verdict.lags.has(id);
   // Undefined in a group of fixed members.
   const instance = verdict.forming?.instances.get(id);
@@ -141,7 +134,7 @@ function Cells({ member, verdict, isWitness }: CellsProps): VNode {
   const present = silence ? undefined : status;
   return (
     <>
-      <th scope="row">{id}</th>
+      <th scope="row">{numberOf(id)}</th>
       <td>
         {silence && (
           <span class={`badge ${silence.kind === "down" ? "error" : "muted"}`}>{silence.kind}</span>
@@ -176,20 +169,27 @@ function Cells({ member, verdict, isWitness }: CellsProps): VNode {
           : status.snapshotIndex
             ? `at ${formatCount(status.snapshotIndex)}`
             : "none"}
-        {present && underWay(present).map((text) => <small>{text}</small>)}
+        {present && underWay(present, numberOf).map((text) => <small>{text}</small>)}
       </td>
-      {!instance && <td>{present ? present.connected.join(", ") || "nobody" : "–"}</td>}
+      {!instance && (
+        <td>{present ? present.connected.map(numberOf).join(", ") || "nobody" : "–"}</td>
+      )}
     </>
   );
 }
 
-function underWay({ snapshots: { sending, receiving } }: ReplicaStatus): string[] {
+function underWay(
+  { snapshots: { sending, receiving } }: ReplicaStatus,
+  numberOf: (id: NodeId) => number,
+): string[] {
   const part = (done: number, all: number): string =>
     size(done) + (all > 0 ? ` of ${size(all)}` : "");
-  const texts = sending.map((one) => `sending to ${one.peer}: ${part(one.ackedBytes, one.bytes)}`);
+  const texts = sending.map(
+    (one) => `sending to ${numberOf(one.peer)}: ${part(one.ackedBytes, one.bytes)}`,
+  );
   if (receiving === undefined) return texts;
   return [
     ...texts,
-    `receiving from ${receiving.from}: ${part(receiving.receivedBytes, receiving.bytes)}`,
+    `receiving from ${numberOf(receiving.from)}: ${part(receiving.receivedBytes, receiving.bytes)}`,
   ];
 }

@@ -12,6 +12,7 @@ import type { VNode } from "preact";
 import { size } from "./calls/words.ts";
 import { jobTroublesIn } from "./coordination/job-state.ts";
 import { JobSummary, LockSummary, Summary } from "./coordination/summaries.tsx";
+import { Database } from "./database.tsx";
 import { Findings } from "./details.tsx";
 import { findingsToActOn } from "./health.ts";
 import { visibleText } from "./keys/escapes.ts";
@@ -52,6 +53,7 @@ export function Overview({ update, verdict, isOfClient, isStranger }: OverviewPr
             <LockSummary />
           </>
         )}
+        <Database update={update} />
         <Memory {...{ update, verdict }} />
         <Backup backups={backupsOf(update, verdict)} hasStore={hasStore} />
       </div>
@@ -129,10 +131,10 @@ function Memory({ update, verdict }: Pick<OverviewProps, "update" | "verdict">):
       return { id, usedBytes, share: usedBytes / (memory.bytesMax ?? Infinity), ...memory };
     })
     .toSorted((a, b) => b.share - a.share || b.usedBytes - a.usedBytes);
-  const link =
-    update.hasStore === false
-      ? { href: "#live", more: "See the details" }
-      : { href: "#keys", more: "Browse the keys" };
+  const hasStore = update.hasStore !== false;
+  const link = !hasStore
+    ? { href: "#live", more: "See the details" }
+    : { href: "#keys", more: "Browse the keys" };
   const card = { title: "Memory", isHalf: true, ...link };
   if (fullest === undefined) return <Summary {...card} figure="Not known" />;
   const { id, usedBytes, share, stateBytes, logBytes, bytesMax } = fullest;
@@ -146,8 +148,9 @@ function Memory({ update, verdict }: Pick<OverviewProps, "update" | "verdict">):
         </div>
       )}
       <p class="muted">
-        On {visibleText(nameOf(id, verdict))}, the data takes {size(stateBytes)} and the log of
-        recent writes {size(logBytes)}.{" "}
+        On {visibleText(nameOf(id, verdict))},{" "}
+        {hasStore ? "the data" : "what the state keeps in memory"} takes {size(stateBytes)} and the
+        log of recent writes {size(logBytes)}.{" "}
         {bytesMax === undefined
           ? "No limit is set."
           : "At the limit, writes that add data are refused."}

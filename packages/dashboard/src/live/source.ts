@@ -56,7 +56,12 @@ export function useSource(name: string | undefined): Source {
             onWorking();
           }
         },
-        (error) => setSource((before) => (isDenial(error) ? { error } : { ...before, error })),
+        (error) => {
+          // Neither leaves a store to browse, and no update may ever tell so.
+          if (error.code === "not_found" && name !== undefined) isOfHosts.value = true;
+          if (error.code === "removed") hasStore.value = false;
+          setSource((before) => (isDenial(error) ? { error } : { ...before, error }));
+        },
         signal,
       ),
     [token.value, login.value, entryCount.value],

@@ -1,5 +1,6 @@
 import { type FormingGroup, type GroupUpdate, healthOf } from "@quorate/runtime";
 import type { VNode } from "preact";
+import { type Naming, namings, ShownNaming } from "../parts/naming.ts";
 import { servedBy } from "../parts/served.ts";
 import type { CallError } from "./calls/call.ts";
 import { isDenial } from "./calls/stream.ts";
@@ -61,11 +62,14 @@ export function LiveView({ tab: asked, group }: LiveProps): VNode {
   const { mayWrite, login } = update;
   const tab = update.hasStore === false && asked !== "live" ? "overview" : asked;
   const isPlain = tab === "overview" || (tab !== "live" && servedBy() === "application");
+  const naming = isOfHosts.value ? namings.hosts : namings.nodes;
   const words =
     isPlain || verdict.blindness !== undefined
       ? plainWords(update, verdict, isOfClient)
-      : raftWords(update, verdict);
-  const mayOperate = mayWrite && login?.isRoot !== false && !error;
+      : raftWords(update, verdict, naming);
+  // A replica that is no part of its group can do nothing for it.
+  const mayOperate =
+    mayWrite && login?.isRoot !== false && !error && verdict.blindness === undefined;
   const isStranger = login !== undefined && login.user === undefined;
   return (
     <div class="stack live">
@@ -78,7 +82,11 @@ export function LiveView({ tab: asked, group }: LiveProps): VNode {
       <div class={error ? "stack old" : "stack"}>
         <Headline update={update} tone={verdict.tone} isOld={error !== undefined} {...words} />
         {tab === "overview" && <Overview {...{ update, verdict, isOfClient, isStranger }} />}
-        {tab === "live" && <Details history={history} verdict={verdict} mayWrite={mayOperate} />}
+        {tab === "live" && (
+          <ShownNaming.Provider value={naming}>
+            <Details history={history} verdict={verdict} mayWrite={mayOperate} />
+          </ShownNaming.Provider>
+        )}
         {tab !== "live" && tab !== "overview" && isStranger && <LoginForm />}
         {tab === "jobs" && !isStranger && <Jobs mayWrite={mayWrite && !error} />}
         {tab === "locks" && !isStranger && <Locks />}
@@ -94,6 +102,13 @@ function Gone(props: {
 }): VNode {
   const { error, update } = props;
   const isNode = servedBy() === "node";
+  if (error.code === "removed") {
+    return (
+      <p role="alert" class="notice error gone">
+        {sentence(error.message)}
+      </p>
+    );
+  }
   const server = isNode ? (update ? `node ${update.reporter}` : "the node") : "the application";
   return (
     <p role="alert" class="notice error gone">
@@ -156,17 +171,21 @@ function plainWords(update: GroupUpdate, verdict: Verdict, isOfClient: boolean):
   return { shown, spoken: text + spokenJobs(jobs) };
 }
 
-function raftWords(update: GroupUpdate, verdict: Verdict): Words {
+function raftWords(
+  update: GroupUpdate,
+  verdict: Verdict,
+  { noun, title, numberOf }: Naming,
+): Words {
   const { leader, term, upCount, troubles, forming } = verdict;
-  const leads = leader === undefined ? "No leader" : `Node ${leader} leads`;
+  const leads = leader === undefined ? "No leader" : `${title} ${numberOf(leader)} leads`;
   const up = `${upCount} of ${update.members.length} up`;
-  const named = troubles.map(({ id }) => id).join(", ");
+  const named = troubles.map(({ id }) => numberOf(id)).join(", ");
   const jobs = jobTroublesIn(update.findings);
   const shown = (
     <>
       {troubles.map(({ id, text }) => (
         <strong key={id}>
-          Node {id} {text}.{" "}
+          {title} {numberOf(id)} {text}.{" "}
         </strong>
       ))}
       <JobWords jobs={jobs} />
@@ -180,7 +199,7 @@ function raftWords(update: GroupUpdate, verdict: Verdict): Words {
       </span>
     </>
   );
-  const late = named && ` Down or lagging: node ${named}.`;
+  const late = named && ` Down or lagging: ${noun} ${named}.`;
   return { shown, spoken: `${leads}, ${up}.${late}${spokenJobs(jobs)}` };
 }
 

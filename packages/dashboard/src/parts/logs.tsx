@@ -1,5 +1,7 @@
 import { describeConfState, isJoint, type LogIndex, type NodeId } from "@quorate/core";
 import type { JSX } from "preact";
+import { useContext } from "preact/hooks";
+import { ShownNaming } from "./naming.ts";
 import { lagIn, leaderIn, matchIn, roleIn } from "../scene/facts.ts";
 import type { Scene, SceneNode } from "../scene/scene.ts";
 import { formatCount, termClass } from "./format.ts";
@@ -85,13 +87,14 @@ interface LogProps {
 
 function Log({ scene, node, window, isLagging, tellsVoters }: LogProps): JSX.Element {
   const { id, presence, status, terms } = node;
+  const { labelOf } = useContext(ShownNaming);
   const lag = lagIn(scene, node);
   const stretches = status ? stretchesOf(status, terms, window) : matched(scene, node, window);
   const known = stretches.flatMap(({ term }) => term ?? []).slice(-24);
   return (
     <li class={`log ${presence} ${isLagging ? "lagging" : ""}`} data-node={id}>
       <div class="who">
-        <b>{`n${id}`}</b> <span class="muted">{roleIn(scene, node)}</span>
+        <b>{labelOf(id)}</b> <span class="muted">{roleIn(scene, node)}</span>
       </div>
       <div class="bar" role="img" aria-label={`terms at its end: ${known.join(" ") || "none"}`}>
         {stretches.map(({ first, last, term, state }, place) => (

@@ -1,5 +1,7 @@
 import { none } from "@quorate/core";
 import type { JSX } from "preact";
+import { useContext } from "preact/hooks";
+import { ShownNaming } from "./naming.ts";
 import type { SceneNode } from "../scene/scene.ts";
 import { termClass } from "./format.ts";
 import { moveTo, nodeRadius, type Point } from "./ring.ts";
@@ -19,10 +21,11 @@ interface Props {
 export function MapNode(props: Props): JSX.Element {
   const { node, role, point, isDetailed, isActing, isSelected, onSelect } = props;
   const { id, presence, status } = node;
+  const { noun, numberOf, labelOf } = useContext(ShownNaming);
   const isUp = presence === "up" && status !== undefined;
   const isLeader = isUp && status.role === "leader";
   const vote = isDetailed ? voteOf(node) : "";
-  const facts = [`node ${id}`, role, isUp ? `term ${status.term}` : "", vote];
+  const facts = [`${noun} ${numberOf(id)}`, role, isUp ? `term ${status.term}` : "", vote];
   const looks = [presence, isLeader && "leads", isActing && "acting", termClass(status?.term ?? 0)];
   const control = onSelect && {
     tabindex: 0,
@@ -57,7 +60,9 @@ export function MapNode(props: Props): JSX.Element {
       {isLeader && <circle class="lead" r={nodeRadius + 4.5} />}
       <circle class="body" r={nodeRadius} />
       {presence === "down" && <path class="cross" d="M-20-20 20 20M20-20-20 20" />}
-      <text class={id < 1000 ? "name" : "name long"} y={isUp ? 0 : 6}>{`n${id}`}</text>
+      <text class={numberOf(id) < 1000 ? "name" : "name long"} y={isUp ? 0 : 6}>
+        {labelOf(id)}
+      </text>
       {isUp && <text class="term" y={15}>{`term ${status.term}`}</text>}
       <text class="role" y={labelY}>
         {isLeader ? "★ leader" : role}

@@ -1,7 +1,8 @@
 import type { ReadonlySignal } from "@preact/signals";
 import type { NodeId } from "@quorate/core";
 import type { JSX } from "preact";
-import { useMemo } from "preact/hooks";
+import { useContext, useMemo } from "preact/hooks";
+import { ShownNaming } from "./naming.ts";
 import { roleIn } from "../scene/facts.ts";
 import type { Cut, Scene } from "../scene/scene.ts";
 import { MapMessage } from "./map-message.tsx";
@@ -69,6 +70,7 @@ interface LinkProps extends Cut {
 
 /** The line between two nodes. If only one direction is cut, the cross is near the end that hears nothing. */
 function Link({ from, to, ring, cuts }: LinkProps): JSX.Element {
+  const { noun, numberOf } = useContext(ShownNaming);
   const isCut = (a: NodeId, b: NodeId): boolean =>
     cuts.some((cut) => cut.from === a && cut.to === b);
   const [forth, back] = [isCut(from, to), isCut(to, from)];
@@ -78,8 +80,8 @@ function Link({ from, to, ring, cuts }: LinkProps): JSX.Element {
   const [sender, deaf] = forth ? [from, to] : [to, from];
   const [label, share] =
     forth && back
-      ? [`nodes ${from} and ${to} are not connected`, 0.5]
-      : [`node ${deaf} does not hear node ${sender}`, 0.9];
+      ? [`${noun}s ${numberOf(from)} and ${numberOf(to)} are not connected`, 0.5]
+      : [`${noun} ${numberOf(deaf)} does not hear ${noun} ${numberOf(sender)}`, 0.9];
   return (
     <g class="link cut" role="img" aria-label={label}>
       <title>{label}</title>

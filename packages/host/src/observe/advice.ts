@@ -36,6 +36,7 @@ const corrections: readonly (readonly [RegExp, string])[] = [
     /Add it with quorate member add .*/g,
     "Nothing for a copy. For a host, call members.add or run quorate member add on another.",
   ],
+  [/use quorate recover\./g, wayBack],
   [/Ask for the change of members again: /g, "Nothing: the hosts ask for the change again, and "],
   [/ If it is far away on purpose, give the other voters a higher priority\./g, ""],
   [/--join\b( or `join: true`)?/g, "`join: true`"],

@@ -301,6 +301,7 @@ export const statusShape: Shape<ReplicaStatus> = objectOf<ReplicaStatus>({
   digest: optional(digest),
   diskLacks: optional(word),
   format: optional(format),
+  database: optional(objectOf({ diskBytes: figure, stepCount: whole, doneStepCount: whole })),
   failedStep: optional(text),
   forming: optional(forming),
   slowMembers: optional(slowMembersShape),

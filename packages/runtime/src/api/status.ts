@@ -53,6 +53,8 @@ export interface ReplicaStatus extends Status, ReplicaFigures, Observations {
   readonly forming?: FormingStatus | undefined;
   /** The format of typed state; undefined for other state machines. A store has a status of its own. */
   readonly format?: FormatStatus | undefined;
+  /** Defined if the state is a database with a schema. @internal */
+  readonly database?: DatabaseStatus | undefined;
   /** Says which step of a database's schema has failed, and why, if one has. @internal */
   readonly failedStep?: string | undefined;
   /** The work in the background that keeps failing or hangs, if any does. @internal */
@@ -75,6 +77,15 @@ export interface ReplicaStatus extends Status, ReplicaFigures, Observations {
   readonly hosted?: "copy" | "absent" | undefined;
   /** The latest handover that this replica has begun or was told of, unless it has failed. @internal */
   readonly lastHandover?: HandoverNews | undefined;
+}
+
+/** What a replica's database is like. */
+export interface DatabaseStatus {
+  /** The size of its files. */
+  readonly diskBytes: number;
+  /** How many steps this version of the program has in its schema, and how many of them have run. */
+  readonly stepCount: number;
+  readonly doneStepCount: number;
 }
 
 /** Which format a group uses, as one of its members sees it. */

@@ -13,7 +13,8 @@ export function hostOf(node: NodeId): NodeId {
 
 /** The words of the program, which are left alone: a quoted name, and the error of a state machine. */
 const foreign = /"(?:[^"\\]|\\.)*"|state_machine_failed: [^;]*/;
-const naming = /\b([Nn]odes?|leader|voters after it [a-z ]+:) (\d+(?:(?:,| and) \d+\b)*)/;
+const naming =
+  /\b([Nn]odes?|leader|voters after it [a-z ]+:|voters|learners) (\d+(?:(?:,| and) \d+\b)*)/;
 const foreignOrNaming = new RegExp(`${foreign.source}|${naming.source}`, "g");
 
 /** What a replica says about nodes, said about their hosts. */

@@ -31,6 +31,7 @@ export function replicaStatusOf(status: Status, components: Components): Replica
     diskLacks: disk.guard.lack,
     memory: memory.use,
     format: gate?.format,
+    database: gate?.database,
     failedStep: gate?.failedStep,
     isWitness: options.isWitness,
     witnesses: components.members.witnesses(),
@@ -43,9 +44,9 @@ export function replicaStatusOf(status: Status, components: Components): Replica
   return isOver(state) ? withoutLeadership(whole) : whole;
 }
 
-/** The status of a replica that has ended. Its core stays as it was, even if it has led. */
+/** The status of a replica that has ended. Its core stays as it was, even if it has led, and so knows no present leader. */
 export function withoutLeadership(status: ReplicaStatus): ReplicaStatus {
-  if (status.role !== "leader") return status;
+  if (status.role !== "leader") return { ...status, leader: none };
   return {
     ...status,
     role: "follower",

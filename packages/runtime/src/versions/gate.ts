@@ -8,7 +8,7 @@ import {
 } from "@quorate/core";
 import type { Call } from "@quorate/wire";
 import type { ComponentsWith } from "../base/components.ts";
-import type { FormatStatus } from "../api/status.ts";
+import type { DatabaseStatus, FormatStatus } from "../api/status.ts";
 import { decodeSessionCommand } from "../sessions/command.ts";
 import { encodeAbilities } from "./codec.ts";
 import { type CommandRegistry, isReportedToLack } from "./registry.ts";
@@ -69,6 +69,10 @@ export class CommandGate {
 
   get format(): FormatStatus {
     return this.#upgrader.status;
+  }
+
+  get database(): DatabaseStatus | undefined {
+    return this.#registry.database?.();
   }
 
   /** See `ReplicaStatus.failedStep`. */

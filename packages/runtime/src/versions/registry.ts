@@ -1,4 +1,5 @@
 import { type LogIndex, type NodeId, none, type RaftError } from "@quorate/core";
+import type { DatabaseStatus } from "../api/status.ts";
 import type { Abilities } from "./codec.ts";
 
 /** The commands that a member had. */
@@ -36,6 +37,8 @@ export interface CommandRegistry extends Abilities {
   /** The last entry of each command that the group has used. */
   readonly uses: ReadonlyMap<string, LogIndex>;
   readonly pendingStep?: PendingStep | undefined;
+  /** Describes the state, if that is a database. The state machine sets this function. */
+  database?: (() => DatabaseStatus) | undefined;
   /** Tells the user what cannot be rolled back. Undefined in a simulation. */
   warn: ((warning: RaftError) => void) | undefined;
   /** The last entry that the group took over from another, if any. The replica sets this function. */

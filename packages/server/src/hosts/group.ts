@@ -1,7 +1,7 @@
 import { ApiError } from "@quorate/client";
 import { networkScope } from "@quorate/client/internal";
 import { type NodeId, none, punctuated, RaftError, shown } from "@quorate/core";
-import type { Host } from "@quorate/host";
+import { findingForHosts, type Host } from "@quorate/host";
 import { NodeClock } from "@quorate/node";
 import { aboutHosts, allEnded, type GroupUpdate, type MemberSilence } from "@quorate/runtime";
 import { Cursors, viewOf } from "../overview/group-view.ts";
@@ -43,15 +43,14 @@ export class GroupPoller {
       this.#silenceOf(source, hosts.get(source) ?? none),
     );
     // The page finds the members of a finding by their ids, so only its texts name hosts.
-    const findings = view.findings.map((finding) => {
-      return {
-        ...finding,
-        message: aboutHosts(finding.message),
-        remedy: aboutHosts(finding.remedy),
-      };
-    });
+    const findings = view.findings.map(findingForHosts);
     // The hosts choose its members and its leader.
-    return this.#cursors.updateOf({ ...view, findings }, false);
+    const update = this.#cursors.updateOf({ ...view, findings }, false);
+    const members = update.members.map((member) => {
+      const events = member.events.map((event) => ({ ...event, text: aboutHosts(event.text) }));
+      return { ...member, events };
+    });
+    return { ...update, members };
   }
 
   #ask(source: Source, host: NodeId): Promise<void> {

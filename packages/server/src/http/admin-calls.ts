@@ -45,9 +45,15 @@ export async function changeMembers(
   const { wish, ifIndex, dryRun, timeoutMs = options.timeoutMs } = decodeChange(body);
   const condition = ifIndex === undefined ? {} : { ifIndex };
   if (dryRun) {
+    const status = replica.status();
+    if (status.state === "removed") {
+      throw new ApiError(
+        "removed",
+        `node ${status.id} was removed, and no longer knows its group: ask a member`,
+      );
+    }
     const { index } = replica.members.list();
     const plan = planAnswer(replica.members.plan(wish, condition), index);
-    const status = replica.status();
     const steps = plan.steps.map((step) => withUnreachableVoters(step, status));
     return jsonAnswer(200, { ...plan, steps }, index);
   }

@@ -29,7 +29,7 @@ export function relayToHost(host: Host, warn: Warn): Relay {
     const name = new URLSearchParams(query).get("name");
     const poller = name === null ? all : new GroupPoller(host, name);
     const next = async (): Promise<string> => {
-      if (!host.inspector.isReady(true)) throw new ApiError("unavailable", "the host has stopped");
+      if (!host.inspector.isReady(true)) throw endOf(host);
       const data = JSON.stringify(await poller.update());
       return `event: ${name === null ? "hosts" : "group"}\ndata: ${data}\n\n`;
     };
@@ -43,6 +43,16 @@ export function relayToHost(host: Host, warn: Warn): Relay {
       throw error;
     }
   };
+}
+
+/** The error for the viewers of a host that no longer runs. */
+function endOf(host: Host): ApiError {
+  const removal = host.explain().find(({ code }) => code === "replica_removed");
+  if (removal === undefined) return new ApiError("unavailable", "the host has stopped");
+  return new ApiError(
+    "removed",
+    `${removal.message} ${removal.remedy} Open the page of another host.`,
+  );
 }
 
 /** Nothing is gathered for a viewer who does not read. */

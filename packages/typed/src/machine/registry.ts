@@ -28,6 +28,7 @@ export class TypedRegistry implements CommandRegistry {
   restoredIndex: CommandRegistry["restoredIndex"];
   readonly formatNewest: number;
   readonly formatMax: number;
+  database: CommandRegistry["database"];
   warn: CommandRegistry["warn"];
   readonly #formats: RegistryFormats;
   /** The latest secret in the log, and the index of its entry. */

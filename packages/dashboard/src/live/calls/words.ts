@@ -1,3 +1,4 @@
+import { punctuated } from "@quorate/core";
 import { formatCount } from "../../parts/format.ts";
 
 /** "1 entry", "1,200 entries". */
@@ -21,7 +22,7 @@ export function timeOfDay(atMs: number): string {
 
 /** A message of the node, which is a clause, as a sentence. */
 export function sentence(clause: string): string {
-  return clause.charAt(0).toUpperCase() + clause.slice(1) + (clause.endsWith(".") ? "" : ".");
+  return punctuated(clause.charAt(0).toUpperCase() + clause.slice(1));
 }
 
 /** The time of day where the viewer is, with as much of the date as differs from that of `nowMs`. */

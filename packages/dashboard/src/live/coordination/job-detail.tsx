@@ -1,3 +1,4 @@
+import { punctuated } from "@quorate/core";
 import type { JobAttempt, JobStatus } from "@quorate/coordinate";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
@@ -54,7 +55,7 @@ export function JobDetail({ name, mayWrite, refreshCount, onChange }: DetailProp
       </div>
       {error && (
         <p class="warning">
-          This job cannot be read now{page && ", so this may be old"}: {error.message}.
+          This job cannot be read now{page && ", so this may be old"}: {punctuated(error.message)}
         </p>
       )}
       {!page && !error && <p class="muted">Asking the group…</p>}
