@@ -160,7 +160,7 @@ test("calls that wait long hold up others only for a moment", async () => {
   const endpoint = new URL(await stranger((_, response) => held.push(response)));
   const connections = new ClientConnections({}, 1000);
   atEnd(() => connections.close());
-  const batches = new Batches(httpTransport(connections));
+  const batches = new Batches(httpTransport(connections), 512 * 1024);
   const call = { endpoint, method: "GET", path: "/", timeoutMs: 60_000 } as const;
   await withStoppedClock(async (advance) => {
     const replies = numbers(5).map(() => batches.exchange(call));
