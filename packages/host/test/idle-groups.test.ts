@@ -48,6 +48,7 @@ test("a live query leaves its group idle, and still notices that its copy is cut
   let [answerCount, failure]: [number, unknown] = [0, undefined];
   Array.fromAsync(answers, () => answerCount++).catch((error: unknown) => (failure = error));
   await world.until(() => answerCount > 0, tickMs);
+  await world.done(replica.propose("news"));
   await world.untilIdle();
   expect(await world.talking(10 * timeoutMs)).toEqual([]);
   world.delaysOf = (from, to) => (from === 2 || to === 2 ? [] : [0]);
