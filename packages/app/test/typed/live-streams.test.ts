@@ -10,7 +10,7 @@ import { explain } from "@quorate/runtime";
 import { encodeData } from "@quorate/typed";
 import express from "express";
 import { fastify } from "fastify";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { z } from "zod";
 import { longTest } from "../../../../scripts/suite/effort.ts";
 import { eventsIn } from "../../../client/src/api/event-parser.ts";
@@ -184,6 +184,9 @@ longTest("readers that never read lose their streams, and those that read do not
   const { handler } = await member();
   let runCount = 0;
   onRun(() => runCount++);
+  // Without their intervals, streams do not end for their age, however slow the machine is.
+  vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] });
+  onTestFinished(() => void vi.useRealTimers());
   const pages = (...ids: number[]) => ids.map((id): Call => ["page", 40 * mebi, id]);
   const isCut = async (stream: Stream): Promise<boolean> => {
     await stream.read();
