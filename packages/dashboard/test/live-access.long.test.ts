@@ -47,6 +47,7 @@ test("the page asks for a token, keeps it for the tab alone, and offers what it 
   expect(await stored()).toEqual([[], 0, ""]);
   await enter(reading);
   await sees(page, "Read-only token");
+  await page.locator(".keys").getByText("greeting").click();
   await sees(page.locator(".detail"), "0 bytes");
   const writers = page.getByRole("button", { name: /New key|Edit|Delete|…/ });
   expect(await writers.count()).toBe(0);

@@ -1,5 +1,5 @@
 // What other packages of this repository use. What users may import is in packages/app/src/index.ts.
-export { checkCaller, checkRoot } from "./admin/rights.ts";
+export { checkCaller, checkRoot, rightsOf } from "./admin/rights.ts";
 export { CounterTable, type TableReading } from "./counters/table.ts";
 export { decodeStoreCommand, encodeStoreCommand, type Step } from "./format/command.ts";
 export {

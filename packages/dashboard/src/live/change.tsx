@@ -2,7 +2,7 @@ import type { LogIndex, MemberChange, NodeId } from "@quorate/core";
 import type { Finding, PlannedStep } from "@quorate/runtime";
 import type { ComponentChildren, VNode } from "preact";
 import { useState } from "preact/hooks";
-import { call, CallError } from "./calls/call.ts";
+import { call, CallError, callErrorOf } from "./calls/call.ts";
 import { Dialog } from "./calls/dialog.tsx";
 import { counted, sentence } from "./calls/words.ts";
 import { visibleText } from "./keys/escapes.ts";
@@ -53,12 +53,20 @@ export function ChangeDialog({ wish, findings, onClose, children }: ChangeProps)
   const [verb, done] = verbs[wish.kind];
   const action = `${verb} node ${wish.id}`;
   const run = async (signal: AbortSignal): Promise<string | undefined> => {
+    const dryRun = (): Promise<Plan> => call("v1/members", signal, { ...wish, dryRun: true });
     if (plan === undefined) {
-      setPlanned({ wish, plan: await call("v1/members", signal, { ...wish, dryRun: true }) });
+      setPlanned({ wish, plan: await dryRun() });
       return undefined;
     }
     try {
-      await call("v1/members", signal, { ...wish, ifIndex: plan.index, timeoutMs });
+      await call("v1/members", signal, { ...wish, ifIndex: plan.index, timeoutMs }).catch(
+        async (error: unknown) => {
+          // A repeated request finds the members changed by the first one.
+          const isChanged = callErrorOf(error).code === "configuration_changed";
+          const left = isChanged ? await dryRun().catch(() => undefined) : undefined;
+          if (left?.steps.length !== 0) throw error;
+        },
+      );
       return `Node ${wish.id} was ${done}.`;
     } catch (error) {
       if (!signal.aborted) throw error;

@@ -2,10 +2,8 @@ import type { VNode } from "preact";
 import { useMemo, useState } from "preact/hooks";
 import { servedBy } from "../parts/served.ts";
 import type { CallError } from "./calls/call.ts";
-import { dismissAll } from "./calls/dialog.tsx";
-import { entryCount, keepToken, leaveCount, token } from "./calls/token.ts";
+import { checkCount, keepToken, leave, token } from "./calls/token.ts";
 import { sentence } from "./calls/words.ts";
-import { keepDraft } from "./keys/draft.ts";
 
 /** What is shown instead of the group while the node denies access. */
 export function Gate({ error }: { readonly error: CallError }): VNode {
@@ -60,7 +58,7 @@ function TokenForm({ isRefused }: { readonly isRefused: boolean }): VNode {
       onSubmit={(event) => {
         event.preventDefault();
         keepToken(text.trim());
-        entryCount.value += 1;
+        checkCount.value += 1;
       }}
     >
       <h2>This node needs a token</h2>
@@ -90,15 +88,6 @@ function TokenForm({ isRefused }: { readonly isRefused: boolean }): VNode {
       </div>
     </form>
   );
-}
-
-/** Ends the login, forgets the token too if `kind` says so, and clears all that the viewer has seen or typed. */
-export function leave(kind: "token" | "login"): void {
-  keepToken(undefined, "login");
-  keepToken(undefined, kind);
-  keepDraft(undefined);
-  dismissAll();
-  leaveCount.value += 1;
 }
 
 /** The button that forgets the tab's token, if it has one. */

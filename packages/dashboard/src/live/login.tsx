@@ -2,9 +2,8 @@ import type { VNode } from "preact";
 import { useState } from "preact/hooks";
 import type { GroupUpdate } from "@quorate/runtime";
 import { type CallError, callErrorOf, logIn } from "./calls/call.ts";
-import { login } from "./calls/token.ts";
+import { hasLoginEnded, leave, login } from "./calls/token.ts";
 import { sentence } from "./calls/words.ts";
-import { leave } from "./gate.tsx";
 
 /** What is shown instead of jobs, locks and keys while the store controls access and nobody is logged in. */
 export function LoginForm(): VNode {
@@ -21,7 +20,15 @@ export function LoginForm(): VNode {
       }}
     >
       <h2>The store controls access</h2>
-      <p class="muted">Log in as one of its users. The login lasts until you close this tab.</p>
+      {hasLoginEnded.value && (
+        <p role="status" class="notice warning">
+          Your login has ended, and the page has dropped what it showed and what you typed.
+        </p>
+      )}
+      <p class="muted">
+        Log in as one of its users. When you log out, this tab forgets the login's token. A copy of
+        the token stays valid until it has not been used for an hour, or the password changes.
+      </p>
       {error && (
         <p role="alert" class="notice error">
           {sentence(error.message)}

@@ -8,6 +8,7 @@ import { Dialog } from "./calls/dialog.tsx";
 import { size } from "./calls/words.ts";
 import { AddDialog, ChangeDialog } from "./change.tsx";
 import { isWitnessIn } from "./scene.ts";
+import { successorAmong } from "./successor.ts";
 
 /** Something that an operator is about to do. */
 export type Operation =
@@ -65,8 +66,10 @@ function TransferDialog({ update, leader, onClose }: GroupProps): VNode {
       role === "voter" && !isWitnessIn(update, id) && (id !== leader || String(id) === to),
   );
   const run = async (signal: AbortSignal): Promise<string> => {
-    const body = to === "" ? {} : { to: Number(to) };
-    const answer = await call<{ leader: NodeId }>("v1/leader", signal, body);
+    // The request names the successor, so that a repetition does not move the leadership again.
+    const successor = to === "" ? successorAmong(others) : Number(to);
+    setTo(String(successor));
+    const answer = await call<{ leader: NodeId }>("v1/leader", signal, { to: successor });
     return `Node ${answer.leader} leads now.`;
   };
   return (

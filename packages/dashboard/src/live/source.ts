@@ -2,10 +2,11 @@ import { type Signal, signal as signalOf } from "@preact/signals";
 import type { HostsUpdate } from "@quorate/host";
 import type { GroupUpdate } from "@quorate/runtime";
 import { useState } from "preact/hooks";
-import type { CallError } from "./calls/call.ts";
+import { type CallError, isDenial } from "./calls/call.ts";
 import { trusted } from "./calls/decode.ts";
-import { eventsAt, isDenial, keepTrying } from "./calls/stream.ts";
-import { entryCount, login, token } from "./calls/token.ts";
+import { writable } from "./calls/rights.ts";
+import { eventsAt, keepTrying } from "./calls/stream.ts";
+import { checkCount, leave, login, noteViewer, token } from "./calls/token.ts";
 import { useWhileVisible } from "./calls/visible.ts";
 import { type GroupHistory, withUpdate } from "./history.ts";
 
@@ -39,12 +40,19 @@ export function useSource(name: string | undefined): Source {
       keepTrying(
         async (onWorking) => {
           let updateCount = 0;
+          const sent = login.peek();
           for await (const each of eventsAt(path, signal, silenceMs)) {
+            // The stream of another login is about to be replaced.
+            if (sent !== login.peek()) continue;
             const { event, data, isReadOnly, isOfClient } = each;
             if (event === "hosts") setSource({ hosts: trusted<HostsUpdate>(data) });
             else if (event === "group") {
               const told = trusted<GroupUpdate>(data);
               const update = isReadOnly ? { ...told, mayWrite: false } : told;
+              const user = told.login === undefined ? "" : told.login.user;
+              if (user === undefined && sent !== undefined) leave("login");
+              noteViewer(user);
+              writable.value = told.login?.writable;
               hasStore.value = told.hasStore !== false;
               const isFirst = updateCount++ === 0;
               setSource(({ history }) => ({
@@ -60,11 +68,12 @@ export function useSource(name: string | undefined): Source {
           // Neither leaves a store to browse, and no update may ever tell so.
           if (error.code === "not_found" && name !== undefined) isOfHosts.value = true;
           if (error.code === "removed") hasStore.value = false;
+          if (isDenial(error)) noteViewer(undefined);
           setSource((before) => (isDenial(error) ? { error } : { ...before, error }));
         },
         signal,
       ),
-    [token.value, login.value, entryCount.value],
+    [token.value, login.value, checkCount.value],
   );
   return source;
 }

@@ -2,8 +2,7 @@ import { type FormingGroup, type GroupUpdate, healthOf } from "@quorate/runtime"
 import type { VNode } from "preact";
 import { type Naming, namings, ShownNaming } from "../parts/naming.ts";
 import { servedBy } from "../parts/served.ts";
-import type { CallError } from "./calls/call.ts";
-import { isDenial } from "./calls/stream.ts";
+import { type CallError, isDenial } from "./calls/call.ts";
 import { counted, sentence, timeOfDay } from "./calls/words.ts";
 import { jobLink, type JobTroubles, jobTroublesIn } from "./coordination/job-state.ts";
 import { Jobs } from "./coordination/jobs.tsx";

@@ -19,7 +19,17 @@ export interface GroupUpdate {
    * The user as whom the receiver is logged in, if any. Present only while the store has access
    * control enabled.
    */
-  readonly login?: { readonly user: string | undefined; readonly isRoot: boolean } | undefined;
+  readonly login?:
+    | {
+        readonly user: string | undefined;
+        readonly isRoot: boolean;
+        /**
+         * The keys that a user without the role `root` may write: each range is from `from` to before
+         * `to`. A character stands for one byte, and a higher one for the end of all keys.
+         */
+        readonly writable?: readonly { readonly from: string; readonly to: string }[] | undefined;
+      }
+    | undefined;
   /** False if the group runs a state machine of the application's own, and so has no keys, locks or jobs. */
   readonly hasStore?: boolean | undefined;
   /** The members, ordered by id. The reporter is listed even if it is not a member. */

@@ -3,7 +3,7 @@ import { ApiError } from "@quorate/client";
 import { apiErrorOf } from "@quorate/client/internal";
 import { ignoreError } from "@quorate/core";
 import { type Finding, type GroupUpdate, ranked, type ReplicaStatus } from "@quorate/runtime";
-import { type AccessRules, type Caller, root } from "@quorate/store";
+import { type AccessRules, type Caller, rightsOf } from "@quorate/store";
 import { Cursors } from "../overview/group-view.ts";
 import type { GroupOverview } from "../overview/overview.ts";
 import type { Viewer } from "../overview/poller.ts";
@@ -153,5 +153,6 @@ function loginShown(access: AccessRules, { user, since }: Caller): GroupUpdate["
   if (known === undefined || (since > 0 && since < known.revision)) {
     return { user: undefined, isRoot: false };
   }
-  return { user: Buffer.from(user, "latin1").toString(), isRoot: known.roles.includes(root) };
+  const writable = rightsOf(access, { user, since })?.write;
+  return { user: Buffer.from(user, "latin1").toString(), isRoot: writable === undefined, writable };
 }

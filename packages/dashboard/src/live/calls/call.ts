@@ -1,6 +1,6 @@
 import { besidePage } from "../../parts/served.ts";
 import { trusted } from "./decode.ts";
-import { keepToken, login, token } from "./token.ts";
+import { checkCount, keepToken, leave, login, token } from "./token.ts";
 
 /** An error as the HTTP interface tells it. */
 export interface ErrorJson {
@@ -42,10 +42,19 @@ export async function request(
   try {
     return await send(path, signal, body, sent && `Bearer ${sent}`, more);
   } catch (error) {
-    const isOver = error instanceof CallError && error.status === 401 && sent === login.peek();
-    if (isOver) keepToken(undefined, "login");
+    if (!(error instanceof CallError) || !isDenial(error) || sent !== login.peek()) throw error;
+    if (error.status === 401 && sent !== undefined) leave("login");
+    // The stream of the group tells whether only this request was refused, or the viewer.
+    else if (error.code !== "permission_denied" && !path.startsWith("v1/group")) {
+      checkCount.value += 1;
+    }
     throw error;
   }
+}
+
+/** Whether the node wants other credentials, so that to ask again is of no use. */
+export function isDenial({ status }: CallError): boolean {
+  return status === 401 || status === 403;
 }
 
 /** Logs this tab in as a user of the store. Throws unless it is granted. */
@@ -89,7 +98,13 @@ function errorIn(text: string, status: number): ErrorJson {
   return { code: "bad_answer", message: `the answer has status ${status}`, outcome: "unknown" };
 }
 
-/** A name by which the group recognizes a write: a browser repeats a request if its connection breaks. */
+/**
+ * A name by which the group recognizes a write.
+ *
+ * A browser, a proxy or the viewer repeats a request whose answer is lost. So every action either has such a
+ * name, which it keeps until it is answered, or asks for a result and not for a step: "node 2 leads" can be
+ * repeated, and "another node leads" cannot.
+ */
 export function newWriteId(): string {
   return crypto.getRandomValues(new Uint8Array(12)).toBase64();
 }

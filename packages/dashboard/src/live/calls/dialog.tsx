@@ -23,10 +23,8 @@ function dismiss(title: string | undefined): void {
   missed.value = new Map([...missed.peek()].filter(([other]) => other !== title));
 }
 
-/** Forgets those failures, whose titles name keys. */
-export function dismissAll(): void {
-  missed.value = new Map();
-}
+// The titles name keys.
+leaveCount.subscribe(() => (missed.value = new Map()));
 
 /**
  * Keeps the state of a form's calls. A call goes on if the form disappears. A form that writes gives a

@@ -1,5 +1,5 @@
 import { createParser, type EventSourceMessage } from "eventsource-parser";
-import { CallError, callErrorOf, Deadline, type ErrorJson, request } from "./call.ts";
+import { CallError, callErrorOf, Deadline, type ErrorJson, isDenial, request } from "./call.ts";
 import { trusted } from "./decode.ts";
 
 /** The longest event, in characters: a value of 1 MiB has up to six times as many in JSON. */
@@ -58,11 +58,6 @@ export async function* eventsAt(
 export async function pause(ms: number, signal: AbortSignal): Promise<void> {
   const over = new Deadline(signal, ms).signal;
   if (!over.aborted) await new Promise((resolve) => over.addEventListener("abort", resolve));
-}
-
-/** Whether the node wants other credentials, so that to ask again is of no use. */
-export function isDenial({ status }: CallError): boolean {
-  return status === 401 || status === 403;
 }
 
 /**

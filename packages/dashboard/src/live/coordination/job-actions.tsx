@@ -1,7 +1,7 @@
 import type { JobStatus } from "@quorate/coordinate";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import { call, newWriteId } from "../calls/call.ts";
+import { call, callErrorOf, newWriteId } from "../calls/call.ts";
 import { Dialog } from "../calls/dialog.tsx";
 import { Name } from "./parts.tsx";
 
@@ -60,7 +60,12 @@ export function JobDialog({ name, action, onChange, onClose }: JobDialogProps): 
   // The other actions are safe to repeat as they are.
   const [headers] = useState(() => ({ "x-quorate-run-id": newWriteId() }));
   const run = async (signal: AbortSignal): Promise<string> => {
-    await call(`v1/coordination/jobs/${action}`, signal, { name }, headers).finally(onChange);
+    await call(`v1/coordination/jobs/${action}`, signal, { name }, headers)
+      .catch((error: unknown) => {
+        // A repeated request finds the job forgotten.
+        if (action !== "forget" || callErrorOf(error).code !== "key_not_found") throw error;
+      })
+      .finally(onChange);
     return done;
   };
   return (

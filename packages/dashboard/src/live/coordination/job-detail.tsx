@@ -2,6 +2,7 @@ import { punctuated } from "@quorate/core";
 import type { JobAttempt, JobStatus } from "@quorate/coordinate";
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
+import { mayWriteKey } from "../calls/rights.ts";
 import { dateAndTime, duration } from "../calls/words.ts";
 import { visibleText } from "../keys/escapes.ts";
 import { actionsFor, type JobAction, JobDialog, labels } from "./job-actions.tsx";
@@ -37,7 +38,7 @@ export function JobDetail({ name, mayWrite, refreshCount, onChange }: DetailProp
           </h2>
           {job && <StateBadge job={job} />}
         </div>
-        {mayWrite && job && (
+        {mayWrite && job && mayWriteKey(`_quorate/jobs/${encodeURIComponent(name)}/`) && (
           <div class="row">
             {actionsFor(job).map((each) => (
               // One button for both, so that it has the focus again after its dialog.

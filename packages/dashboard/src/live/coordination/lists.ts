@@ -1,6 +1,6 @@
 import type { JobStatus, LeaseStatus, LockStatus, PresenceStatus } from "@quorate/coordinate";
 import { useState } from "preact/hooks";
-import { call, type CallError } from "../calls/call.ts";
+import { call, type CallError, isDenial } from "../calls/call.ts";
 import type { Turns } from "../calls/pager.tsx";
 import { keepTrying, pause } from "../calls/stream.ts";
 import { login, token } from "../calls/token.ts";
@@ -69,7 +69,10 @@ export function useList<List extends keyof Items>(
           onWorking();
           await pause(Math.max(restMsMin, 2 * (performance.now() - beganMs)), signal);
         },
-        (error) => setSeen((before) => (before.path === path ? { ...before, error } : { error })),
+        (error) =>
+          setSeen((before) =>
+            before.path === path && !isDenial(error) ? { ...before, error } : { error },
+          ),
         signal,
       ),
     [path, refreshCount, token.value, login.value],

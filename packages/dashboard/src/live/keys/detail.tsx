@@ -1,12 +1,13 @@
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { formatCount } from "../../parts/format.ts";
 import { CallError } from "../calls/call.ts";
 import { Dialog } from "../calls/dialog.tsx";
+import { mayWriteKey } from "../calls/rights.ts";
 import type { Bytes } from "./bytes.ts";
 import { draft, draftOf, keepDraft } from "./draft.ts";
 import { KeyText } from "./spelling.tsx";
-import { type Entry, writeIf } from "./store.ts";
+import { type Entry, type Unanswered, writeIf } from "./store.ts";
 import { Value } from "./value.tsx";
 
 interface DetailProps {
@@ -26,7 +27,7 @@ export function Detail({ name, entry, mayWrite }: DetailProps): VNode {
         <h2>
           <KeyText bytes={name} />
         </h2>
-        {mayWrite && entry && draft.value === undefined && (
+        {mayWrite && mayWriteKey(name) && entry && draft.value === undefined && (
           <>
             <button type="button" class="small" onClick={() => keepDraft(draftOf(entry))}>
               Edit
@@ -81,8 +82,9 @@ const consequences: readonly (readonly [prefix: Bytes, text: string])[] = [
 function DeleteDialog(props: { readonly entry: Entry; readonly onClose: () => void }): VNode {
   const { entry, onClose } = props;
   const [, consequence] = consequences.find(([prefix]) => entry.key.startsWith(prefix)) ?? [];
+  const unanswered = useRef<Unanswered["current"]>(undefined);
   const run = async (signal: AbortSignal): Promise<string> => {
-    const { succeeded, present } = await writeIf(entry, undefined, signal);
+    const { succeeded, present } = await writeIf(entry, undefined, unanswered, signal);
     if (succeeded) return "The key was deleted.";
     if (present === undefined) return "The key was already gone.";
     throw new CallError({

@@ -1,12 +1,15 @@
 import { type ReadonlySignal, signal } from "@preact/signals";
+import { leaveCount } from "../calls/token.ts";
+import type { Bytes } from "./bytes.ts";
 import { bytesOf, plainText, spelledValue, type Typed, typedKey } from "./escapes.ts";
-import type { Entry } from "./store.ts";
+import type { Entry, Unanswered } from "./store.ts";
 
 /** A value that is being written. */
 export interface Draft extends Typed {
   readonly key: Typed;
   /** What it began with; undefined for a new key. */
   readonly base: Entry | undefined;
+  readonly unanswered: Unanswered;
 }
 
 const held = signal<Draft | undefined>(undefined);
@@ -21,15 +24,23 @@ export function keepDraft(next: Draft | undefined): void {
   else addEventListener("beforeunload", askFirst);
 }
 
+leaveCount.subscribe(() => held.peek() && keepDraft(undefined));
+
 function askFirst(event: Event): void {
   event.preventDefault();
+}
+
+/** An empty draft of a new key, whose name begins as `prefix`. */
+export function newDraft(prefix: Bytes): Draft {
+  const unanswered = { current: undefined };
+  return { key: typedKey(prefix), text: "", isSpelled: false, base: undefined, unanswered };
 }
 
 /** A draft that stands for exactly the value of `base`. */
 export function draftOf(base: Entry): Draft {
   const plain = plainText(base.value);
   const text = plain ?? spelledValue(base.value);
-  return { key: typedKey(base.key), text, isSpelled: plain === undefined, base };
+  return { ...newDraft(base.key), text, isSpelled: plain === undefined, base };
 }
 
 /**

@@ -40,7 +40,7 @@ export function Editor({ draft, onEnd }: EditorProps): VNode {
     start(async (signal) => {
       setAsked(undefined);
       const expected = { key, modRevision: over?.modRevision ?? 0 };
-      const { succeeded, present } = await writeIf(expected, bytes, signal);
+      const { succeeded, present } = await writeIf(expected, bytes, draft.unanswered, signal);
       if (!succeeded) {
         setFound({ key, present });
         throw new CallError(conflictError);

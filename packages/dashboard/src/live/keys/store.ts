@@ -63,16 +63,27 @@ export interface Written {
   readonly present: Entry | undefined;
 }
 
+/** Where a draft or a dialog keeps its last write for as long as the outcome of that write is unknown. */
+export interface Unanswered {
+  current: { key: Bytes; value: Bytes | undefined; modRevision: number; id: string } | undefined;
+}
+
 /**
  * Puts `value`, or without one deletes, provided that the key was last written at `modRevision`: 0 if it must
- * not exist. A key keeps its lease.
+ * not exist. A key keeps its lease. If the `unanswered` write has the same key and value, that one is repeated
+ * instead, and the group answers with its first result.
  */
 export async function writeIf(
-  { key: bytes, modRevision }: Pick<Entry, "key" | "modRevision">,
+  expected: Pick<Entry, "key" | "modRevision">,
   value: Bytes | undefined,
+  unanswered: Unanswered,
   signal: AbortSignal,
 ): Promise<Written> {
-  const key = jsonOf(bytes);
+  if (unanswered.current?.key !== expected.key || unanswered.current.value !== value) {
+    unanswered.current = { ...expected, value, id: newWriteId() };
+  }
+  const { modRevision, id } = unanswered.current;
+  const key = jsonOf(expected.key);
   const write =
     value === undefined
       ? { delete: { key } }
@@ -86,7 +97,8 @@ export async function writeIf(
   const { succeeded, results } = await call<{
     succeeded: boolean;
     results: { get?: Page<BytesJson> }[];
-  }>("v1/transaction", signal, transaction, { "idempotency-key": newWriteId() });
+  }>("v1/transaction", signal, transaction, { "idempotency-key": id });
+  unanswered.current = undefined;
   const present = results[0]?.get?.entries[0];
   return { succeeded, present: present && entryIn(present) };
 }

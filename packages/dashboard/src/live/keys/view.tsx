@@ -1,14 +1,14 @@
 import type { VNode } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { CallError } from "../calls/call.ts";
-import { login, token } from "../calls/token.ts";
+import { type CallError, isDenial } from "../calls/call.ts";
+import { writable } from "../calls/rights.ts";
+import { leaveCount, login, token } from "../calls/token.ts";
 import { useWhileVisible } from "../calls/visible.ts";
 import { sentence } from "../calls/words.ts";
 import { type Bytes, fieldIn, queryOf } from "./bytes.ts";
 import { Detail } from "./detail.tsx";
-import { draft, keepDraft } from "./draft.ts";
+import { draft, keepDraft, newDraft } from "./draft.ts";
 import { Editor } from "./editor.tsx";
-import { typedKey } from "./escapes.ts";
 import { follow, type KeysView } from "./follow.ts";
 import { KeyList, PrefixField } from "./list.tsx";
 import type { KeysLocation } from "./store.ts";
@@ -23,8 +23,7 @@ export function Keys({ mayWrite }: { readonly mayWrite: boolean }): VNode {
     // On a narrow screen the value is below the list.
     if (shownKey !== "") side.current?.scrollIntoView({ block: "nearest" });
   }, [shownKey]);
-  const begin = (): void =>
-    keepDraft({ key: typedKey(place.prefix), text: "", isSpelled: false, base: undefined });
+  const begin = (): void => keepDraft(newDraft(place.prefix));
   const end = (key?: Bytes): void => {
     keepDraft(undefined);
     if (key !== undefined) go({ key });
@@ -45,7 +44,7 @@ export function Keys({ mayWrite }: { readonly mayWrite: boolean }): VNode {
         <section class="card">
           <div class="row titled">
             <h2>Keys</h2>
-            {mayWrite && draft.value === undefined && (
+            {mayWrite && writable.value?.length !== 0 && draft.value === undefined && (
               <button type="button" class="small" onClick={begin}>
                 New key
               </button>
@@ -58,6 +57,10 @@ export function Keys({ mayWrite }: { readonly mayWrite: boolean }): VNode {
           {mayWrite && draft.value && <Editor draft={draft.value} onEnd={end} />}
           {shownKey === "" ? (
             <p class="card muted">Choose a key to see its value, and to watch it change.</p>
+          ) : sight?.isRefused === true ? (
+            <p role="alert" class="notice warning">
+              You may not read the chosen key.
+            </p>
           ) : (
             <Detail key={shownKey} name={shownKey} entry={sight?.entry} mayWrite={mayWrite} />
           )}
@@ -93,9 +96,10 @@ function usePlace(): [KeysLocation, (change: Partial<KeysLocation>) => void] {
     addEventListener("hashchange", adopt);
     return () => removeEventListener("hashchange", adopt);
   }, []);
+  const [viewer] = useState(leaveCount.peek());
   const go = (change: Partial<KeysLocation>): void => {
     // A call may end after the viewer has left.
-    if (!location.hash.startsWith("#keys")) return;
+    if (!location.hash.startsWith("#keys") || viewer !== leaveCount.peek()) return;
     const next = { ...placeInAddress(), ...change };
     const query = queryOf(next);
     history.replaceState(history.state, "", `#keys${query && "&"}${query}`);
@@ -113,7 +117,8 @@ function useSight(place: KeysLocation): Seen {
   const [seen, setSeen] = useState<Seen>({});
   const on = {
     sight: (sight: KeysView) => setSeen({ sight }),
-    failure: (error: CallError) => setSeen(({ sight }) => ({ sight, error })),
+    failure: (error: CallError) =>
+      setSeen(({ sight }) => (isDenial(error) ? { error } : { sight, error })),
   };
   useWhileVisible((signal) => follow(place, on, signal), [place, token.value, login.value]);
   return seen;
