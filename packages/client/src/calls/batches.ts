@@ -1,5 +1,6 @@
 import { whenAborted } from "@quorate/runtime";
 import { batchCountMax, batchPath, decodeBatchedAnswer, encodeBatch } from "../api/batch.ts";
+import { ApiError } from "../api/error.ts";
 import { eventsIn } from "../api/event-parser.ts";
 import { RequestSignal } from "../api/request-signal.ts";
 import { progressEvents, progressHeader } from "../api/typed.ts";
@@ -61,6 +62,8 @@ class Waiting {
   /** Whether the node may have it. */
   isSent = false;
   isOver = false;
+  /** Whether it goes without a batch, since its answer may be too large for one. */
+  isAlone = false;
   /** Called when it is over. */
   onEnd: (isAnswered: boolean) => void;
   readonly #overdue: Timeout | undefined;
@@ -217,7 +220,8 @@ class Queue {
     }
     try {
       const [first, second] = requests;
-      if (first === undefined || second !== undefined || this.#needsBatch(first.call)) {
+      const isBatch = first === undefined || second !== undefined;
+      if (isBatch || (!first.isAlone && this.#needsBatch(first.call))) {
         await this.#batch(requests, unwanted);
       } else {
         const { call, headers } = first;
@@ -266,26 +270,52 @@ class Queue {
     }
     if (signal.aborted) stream.destroy();
     else whenAborted(signal, () => stream.destroy());
-    for await (const events of eventsIn(stream, resultBytesMax)) {
-      for (const { name, id, data } of events) {
-        if (name === progressEvents.begun) requests[Number(id)]?.onBegun();
-        if (name !== "message") continue;
-        const { status, isReplay, json, ...answer } = decodeBatchedAnswer(data);
-        const request = requests[answer.request];
-        const headers = isReplay ? { "x-quorate-replayed": "true" } : {};
-        request?.end({ method: request.call.method, status, headers, body: utf8.encode(json) });
-      }
+    try {
+      await answerFrom(stream, requests);
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      stream.destroy();
+      return this.#separate(requests);
     }
     if (requests.some(({ isOver }) => !isOver)) {
       throw new ExchangeError("an answer is missing", true);
     }
   }
 
-  /** Sends each of `parts` over a connection of its own, after the server has refused them as one batch. */
+  /**
+   * An answer to one of `requests` was too long for an event, and would be so again. Queries are repeated alone,
+   * where an answer has no limit. Any other request may have had an effect, so only its caller can repeat it.
+   */
+  #separate(requests: readonly Waiting[]): void {
+    for (const request of requests) {
+      request.isAlone = request.call.headers?.[progressHeader] !== undefined;
+      if (!request.isAlone) request.end(new ExchangeError("the answer is cut short", true));
+    }
+    this.#resend(requests.map((request) => [request]));
+  }
+
+  /** Sends each of `parts` over a connection of its own, after they have failed as one batch. */
   #resend(parts: readonly (readonly Waiting[])[]): void {
     for (const part of parts) {
       const left = part.filter(({ isOver }) => !isOver);
       if (left.length > 0) void this.#occupy(this.#carry(left));
+    }
+  }
+}
+
+/** Ends each of `requests` whose answer is in `stream`. Throws an `ApiError` for an event that it cannot read. */
+async function answerFrom(
+  stream: AsyncIterable<Uint8Array>,
+  requests: readonly Waiting[],
+): Promise<void> {
+  for await (const events of eventsIn(stream, resultBytesMax)) {
+    for (const { name, id, data } of events) {
+      if (name === progressEvents.begun) requests[Number(id)]?.onBegun();
+      if (name !== "message") continue;
+      const { status, isReplay, json, ...answer } = decodeBatchedAnswer(data);
+      const request = requests[answer.request];
+      const headers = isReplay ? { "x-quorate-replayed": "true" } : {};
+      request?.end({ method: request.call.method, status, headers, body: utf8.encode(json) });
     }
   }
 }

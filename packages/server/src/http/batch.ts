@@ -21,6 +21,8 @@ import { eventsHead, isOpen, sendEvents } from "./event-stream.ts";
 
 /** How many requests of a batch whose answers may be large are in progress, or wait to be read. */
 const largeCountMax = 64;
+/** For how long the queries of a batch may run before the event loop turns, in milliseconds. */
+const sliceMs = 4;
 
 const kinds = [
   "keys",
@@ -68,13 +70,14 @@ export function answerBatch(
 /** How the requests of a batch are served. */
 interface BatchService extends Partial<Omit<BatchDeps, "answer">> {
   /**
-   * `timeoutMs` is what is left of the request's own timeout, if it has one. `announce` is there if the client wants
-   * to know when the work begins, and resolves once that news has left the process.
+   * `timeoutMs` is what is left of the request's own timeout, if it has one. Work that may block the event loop, or
+   * have a large answer, first waits for `announce`. That tells a client who wants to know that the work begins, and
+   * resolves once the news has left the process, and the request's turn has come.
    */
   answer(
     request: BatchedRequest,
     timeoutMs: number | undefined,
-    announce: (() => Promise<void>) | undefined,
+    announce: () => Promise<void>,
   ): Promise<HttpAnswer>;
   mayBeLarge(request: BatchedRequest): boolean;
 }
@@ -89,6 +92,7 @@ export async function serveBatch(
   service: BatchService,
 ): Promise<void> {
   const beganAt = performance.now();
+  const nextTurn = turnsOf(events);
   let defect: ApiError | undefined;
   const serve = async (request: BatchedRequest, place: number): Promise<void> => {
     let leave: (() => void) | undefined;
@@ -98,14 +102,13 @@ export async function serveBatch(
       const timeoutMs = timeoutMsOf(request, timeoutMsMax);
       const leftMs = timeoutMs && Math.max(1, Math.ceil(timeoutMs - (performance.now() - beganAt)));
       const announce = async (): Promise<void> => {
-        await sendEvents(events, `event: ${progressEvents.begun}\nid: ${place}\ndata: {}\n\n`);
-        await nextIteration();
+        if (progressHeader in request.headers) {
+          await sendEvents(events, `event: ${progressEvents.begun}\nid: ${place}\ndata: {}\n\n`);
+          await nextIteration();
+        }
+        await nextTurn();
       };
-      answer = await service.answer(
-        request,
-        leftMs,
-        progressHeader in request.headers ? announce : undefined,
-      );
+      answer = await service.answer(request, leftMs, announce);
     } catch (thrown) {
       const error = apiErrorOf(thrown, request.method === "GET" ? "read" : "write");
       if (error.code === "internal") defect = error;
@@ -130,6 +133,25 @@ export async function serveBatch(
   ]);
   events.end();
   if (defect !== undefined) throw defect;
+}
+
+/**
+ * Returns a function that resolves for one caller after another, and only while `events` has room. So a batch whose
+ * reader does not read holds few answers, and one of many queries leaves the replica its time.
+ */
+function turnsOf(events: Writable): () => Promise<void> {
+  let last = Promise.resolve();
+  let sliceAt = performance.now();
+  const turn = async (): Promise<void> => {
+    // Meanwhile, the request before this one writes its answer, unless that comes from another host.
+    await new Promise((resolve) => process.nextTick(resolve));
+    if (performance.now() - sliceAt >= sliceMs) {
+      await nextIteration();
+      sliceAt = performance.now();
+    }
+    if (events.writableNeedDrain) await sendEvents(events, "");
+  };
+  return () => (last = last.then(turn));
 }
 
 function answerOne(

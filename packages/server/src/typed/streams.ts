@@ -18,6 +18,11 @@ import { resultFor } from "./values.ts";
 const queryCountMax = 65_536;
 /** How often a stream shows that its server is alive, in milliseconds. */
 const heartbeatMs = 1000;
+/**
+ * For how long after its request a stream may get changes, in milliseconds. A stream usually ends long before, but it
+ * does not age while its first answers are being read, and its reader may have lost its access by then.
+ */
+const allowedMs = 60_000;
 /** After an error with one of these statuses, another server may do better. */
 const ofServer: ReadonlySet<number> = new Set([410, 429, 503, 504]);
 
@@ -86,6 +91,7 @@ export class LiveStreams {
     const progress = wantsProgress ? { begin, end: () => outbox.end() } : undefined;
     /** The calls whose first event does not exist yet, and those whose first event is not written yet. */
     const [unanswered, unsent] = [new Set(calls.keys()), new Set(calls.keys())];
+    const askedAtMs = performance.now();
     let sentAtMs = 0;
     const deliver = async (id: number, sending: Promise<void>): Promise<void> => {
       if (unanswered.delete(id) && unanswered.size === 0) head.resolve();
@@ -95,6 +101,9 @@ export class LiveStreams {
     const pump = async (call: SentCall, id: number): Promise<void> => {
       try {
         for await (const answer of await follow(call, signal, progress)) {
+          if (!unanswered.has(id) && performance.now() - askedAtMs > allowedMs) {
+            throw new ApiError("unavailable", "the stream is too old to go on: open another");
+          }
           await deliver(id, this.#send(outbox, call, id, answer));
         }
       } catch (thrown) {
