@@ -36,7 +36,7 @@ type Identity = string | undefined | null | false;
 /** The options of `handler`. */
 export interface HandlerOptions<Call> {
   /**
-   * Decides about each call, and about each live query whenever its stream is renewed, which happens at least
+   * Decides about each call, and about each live query whenever its stream is renewed, which happens about
    * every 30 seconds. It gets the request as your framework made it. Return the identity of the caller, such as
    * the id of a user, to allow the call. Sessions and idempotency keys belong to that identity. Return undefined,
    * false or an empty string to refuse the call with `permission_denied`. To limit the rate of calls, throw a
