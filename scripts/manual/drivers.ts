@@ -169,6 +169,14 @@ const drivers: readonly Driver[] = [
       await rewriteReport(store, { query }, "r", async (body) => body + "b"); // => ,r,ab`),
   },
   {
+    path: /^examples\/recipes\/use-live/,
+    drive: followedBy(`
+      const client = (await import("quorate/connect")).connect("http://127.0.0.1:3000/stock");
+      const Left = () => "current: " + useLive(client, "left").isCurrent + " " + useIsCurrent(client);
+      const element = (await import("react")).createElement(Left);
+      console.log((await import("react-dom/server")).renderToString(element)); // => current: false true`),
+  },
+  {
     path: /^examples\/raft\/server/,
     drive: threeServers(
       '"--cluster=127.0.0.1:7401,127.0.0.1:7402,127.0.0.1:7403", "--snapshot-every=1"',

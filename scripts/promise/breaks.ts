@@ -12,4 +12,10 @@ export interface Break {
 }
 
 /** An entry that is not needed fails the long test. `npm run release` empties this list. */
-export const breaks: readonly Break[] = [];
+export const breaks: readonly Break[] = [
+  {
+    program: "examples/sqlite/server.ts:1",
+    changelog: "add the option `allowsGroup`",
+    edit: ["handler(host, { access })", "handler(host, { access, allowsGroup: () => true })"],
+  },
+];

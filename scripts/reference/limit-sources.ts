@@ -118,6 +118,17 @@ export const limitSources: Readonly<Record<string, Readonly<Record<string, strin
     "Body of a request to a handler": "bodyBytesMax",
     "Depth of the arguments of a call": "depthMax",
     "Factor by which repeated objects may enlarge the arguments": "growthMax",
+    "Numeric keys of a `Map` or a `Set` that have the same hash, in one call": "countMax",
+  },
+  "server/src/http/backlog.ts": {
+    "Answers that wait for one stream": "one",
+    "Answers that wait for all streams of a handler": "all",
+  },
+  "client/src/typed/watch-streams.ts": {
+    "Connections for the live queries of a client": "max",
+  },
+  "client/src/typed/watch-stream.ts": {
+    "Silence after which a live query goes to another member": "silenceMs",
   },
   "store/src/member/parts.ts": {
     "Smallest reserve for locks, leaders and jobs": "reserveBytesMin",

@@ -82,7 +82,10 @@ async function groupOf(...setups: readonly Setup[]) {
   const expectAgreement = async (index: number): Promise<void> => {
     await group.run(10_000);
     for (const node of group.nodes) {
-      expect(node.replica.status().digest).toMatchObject({ index, differ: [], unknown: [] });
+      const { state, digest } = node.replica.status();
+      // A member with time to spare also has a digest of the state at rest. One that differed earlier has stopped.
+      expect([state, digest]).toMatchObject(["running", { differ: [], unknown: [] }]);
+      expect(digest?.index).toBeGreaterThanOrEqual(index);
     }
   };
   return { group, writeUpTo, expectAgreement };

@@ -1,5 +1,5 @@
 /** How many bytes of answers may wait for one reader, which is two of the largest, and for all readers. */
-const bytesMax = { one: 96 * 2 ** 20, all: 192 * 2 ** 20 };
+const bytesMax = { one: 96 * 1024 * 1024, all: 192 * 1024 * 1024 };
 
 /** A stream, as far as its backlog matters. */
 interface Reader {
