@@ -39,6 +39,8 @@ test("a draft is written once, whether the proxy or the viewer repeats the write
     await editor.waitFor({ state: "detached" });
   };
   const lose = async (button: string): Promise<void> => {
+    // The button may depend on the answer to an earlier write, which the proxy must still pass on.
+    await page.getByRole("button", { name: button, exact: true }).waitFor();
     proxy.mode = "give-up";
     await press(page, button);
     await sees(page, "The outcome is unknown");
